@@ -78,9 +78,9 @@ const waiting = { maxWorkers: CORES + 4, sequence: { groupOrder: 1 } };
  * machine runs more.
  */
 const long = { setupFiles: ['test/seed.ts', 'test/cost.ts'], maxWorkers: 3, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
-/** Emulated machines need all cores, and so do dozens of agents that join at once. */
+/** Emulated machines need all cores, and so do dozens of agents. */
 const alone = { ...long, maxWorkers: 1, sequence: { groupOrder: 3 } };
-const ALONE = [`test/long/${VM}/**/*.test.ts`, 'test/long/network/crowd.test.ts'];
+const ALONE = [`test/long/${VM}/**/*.test.ts`, 'test/long/network/crowd.test.ts', 'test/long/failures/twenty.test.ts'];
 
 export default defineConfig({
   test: {

@@ -18,6 +18,7 @@ import type { TagQuery } from '../../protocol/views/queries/tags.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { timeoutError, withTimeout } from '../base/waiting.ts';
 import { askCpuLoads } from '../between/calls/load.ts';
+import type { OperationsContext } from '../between/operations/mesh.ts';
 import type { BackupContext } from '../data/backups/request.ts';
 import type { CloneStepContext } from '../data/clone/steps.ts';
 import type { StandbyContext } from '../data/standby/open.ts';
@@ -26,7 +27,7 @@ import { actOnDomainVisit } from '../features/domains/visit.ts';
 import { actOnImageCheck } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 
-type Parts = BackupContext & CloneStepContext & StandbyContext & WhatIfContext;
+type Parts = BackupContext & CloneStepContext & OperationsContext & StandbyContext & WhatIfContext;
 
 /** `action` has the type that the duty declares. `signal` tells that its time is up. */
 type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<ActionOutcome>;

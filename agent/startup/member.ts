@@ -3,6 +3,7 @@
 import type { AgentStartValues } from '../../protocol/agent.ts';
 import { addressInBlock } from '../../protocol/base/addresses/range.ts';
 import { defaultCoreConfig } from '../../protocol/base/config.ts';
+import type { SocketAddress } from '../../protocol/base/identity.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import type { AgentStart } from '../../protocol/views/events/start.ts';
 import type { Identity } from '../base/keys/keys.ts';
@@ -91,6 +92,7 @@ export async function startMember(
     quit,
     closers: [],
     isWorking: false,
+    seedAddresses: new Set(),
   };
   try {
     parts.member = await assemble(parts);
@@ -119,7 +121,10 @@ async function assemble(parts: StartupContext): Promise<RunningMember> {
   closers.push(() => multicast.close());
   const seeds = createSeedDialler(
     settings.seeds,
-    ({ address, port }) => mesh.dial(address, port),
+    ({ address, port }) => {
+      parts.seedAddresses.add(`${address}:${port}`);
+      return mesh.dial(address, port);
+    },
     (line) => log('info', line),
   );
   const beats = await openHeartbeat(parts);
@@ -289,13 +294,16 @@ function openMesh(
     log('debug', 'dropped a message that cannot be read', { from, reason });
   });
   inbox.turned = incoming.turned;
+  // A joining host dials no announced address.
+  const isNamed = ({ address, port }: SocketAddress): boolean =>
+    !parts.isWorking || parts.seedAddresses.has(`${address}:${port}`);
   const mesh = createMeshTransport({
     identity: { host: identity.host, signing: identity.signing },
     mesh: identity.mesh,
     chain: identity.chain,
     crypto,
     listen: settings.listen,
-    admitter: openAdmissionPolicy(settings.dataDir, identity.host, inbox, log),
+    admitter: openAdmissionPolicy(settings.dataDir, identity.host, inbox, log, isNamed),
     standing: (chain) => inbox.read?.((state) => membershipOfChain(state, chain)) ?? 'void',
     lives: (address) => inbox.read?.((state) => isMemberAliveAt(state, address)) ?? false,
     events: {

@@ -74,6 +74,8 @@ export interface StartupContext {
   member?: RunningMember;
   /** false while this host joins */
   isWorking: boolean;
+  /** the addresses, with ports, at which seeds were dialled */
+  seedAddresses: Set<string>;
   /** ends the membership (rules V6, T2) */
   quit: Drivers['quit'];
   /** run in reverse order */

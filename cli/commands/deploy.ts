@@ -74,7 +74,7 @@ async function deploy(context: Context, options: Options): Promise<number> {
     await checkMayShowValues(context);
   }
   const { stack, only, file: files, envFile: envFiles, profile: profiles } = options;
-  const isStored = !options.check && !options.dryRun && !options.replaceCompose;
+  const isStored = !options.check && !options.dryRun;
   const git = isStored
     ? startGit(context.io, resolve(context.io.cwd, dirname(files?.[0] ?? '.')))
     : undefined;
@@ -142,11 +142,9 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .addOption(pullOption())
     .addOption(noBackupOption())
-    .addOption(
-      new Option(
-        '--replace-compose',
-        'stop the Compose project of the same name, and restart it if the new tasks fail',
-      ).conflicts('message'),
+    .option(
+      '--replace-compose',
+      'stop the Compose project of the same name, and restart it if the new tasks fail',
     )
     .addOption(
       new Option(

@@ -95,6 +95,8 @@ async function switchData(context: Context, stack: string, options: Options): Pr
     body: { ...wish, force },
     deadlineMs: ANSWER_MS,
   });
+  const added = answer.data.notes.filter((note) => !plan.notes.includes(note));
+  if (options.undo) tellNotes(context, added);
   if (options.detach || (options.yes && !context.json)) show(context, answer, ({ cost }) => cost);
   return options.detach ? EXIT.done : waitForStack(context, stack, answer, options.timeout);
 }

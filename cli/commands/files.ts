@@ -57,7 +57,8 @@ const set = async (
 ): Promise<number> => {
   const content = Buffer.from(await readContent(context, { kind, name: given, file }));
   if (content.length === 0) throw badRequest(`the content of ${kind} ${given} is empty: ${EMPTY}`);
-  const name = standalone ? given : await resolveFileName(context, kind, given);
+  const { data: before } = await context.call('GET /files/:kind', { params: { kind } });
+  const name = standalone ? given : await resolveFileName(context, kind, given, before);
   const body = { kind, name, content: content.toString('base64') };
   const untilTried =
     kind === 'secret' && !waitOptions.detach ? await watchBackupTests(context) : () => EXIT.done;
@@ -68,12 +69,15 @@ const set = async (
   if (extra !== undefined) context.tell(`note: ${name} ${extra}`);
   tellIfDeclared(context, envelope.data);
   tellIfExposed(context, envelope.data);
-  const { updated } = envelope.data;
+  const { updated, services, isBackupPassword } = envelope.data;
+  const isNew = before.every((one) => one.name !== name);
+  const outcome =
+    isNew && services.length === 0 && !isBackupPassword ? 'created, and no service uses it' : 'stored';
   if (!context.json) tellResults(context, updated);
   const isOver = waitOptions.detach === true || updated.length === 0;
   if (!context.json || isOver)
     show(context, envelope, () =>
-      [`${kind} ${name} is stored`, ...(updated.length > 0 ? [resultTable(context, updated)] : [])].join(
+      [`${kind} ${name} is ${outcome}`, ...(updated.length > 0 ? [resultTable(context, updated)] : [])].join(
         '\n',
       ),
     );

@@ -124,6 +124,8 @@ export interface MountDraft {
   readOnly: boolean;
   /** the SELinux label that a bind mount asks for */
   relabel?: SelinuxRelabel | undefined;
+  /** `create_host_path` of a bind mount */
+  mayCreate?: boolean | undefined;
   /** `x-shoal: {shared: true}` of a bind mount */
   isShared?: boolean | undefined;
   /** `x-shoal: {data: true}` of a bind mount */

@@ -1,6 +1,8 @@
 /** Collects all mistakes and notes about compose files, so that one run shows every mistake. */
 import type { FindingLevel } from '../../protocol/base/contract/findings.ts';
+import type { UntrackedEnvFile } from '../../protocol/base/contract/partial-deploy.ts';
 import { escapeBreaks } from '../../protocol/base/text/line-breaks.ts';
+import { FILE_NOTES } from './note-kinds.ts';
 import { type Position, placeOf } from './read/position.ts';
 
 export interface Remark {
@@ -12,31 +14,9 @@ export interface Remark {
   isUnsupported?: boolean;
 }
 
-/**
- * The level of each kind of note. Choose `note` if data could be lost, a secret exposed or the application
- * broken.
- */
-const LEVELS = {
-  copied: 'info',
-  needless: 'info',
-  'same-host': 'info',
-  'bind-mount': 'note',
-  'dns-only': 'note',
-  dumps: 'note',
-  'exposed-port': 'note',
-  'host-port': 'note',
-  'no-effect': 'note',
-  'not-copied': 'note',
-  'unchecked-drill': 'note',
-  'unknown-setting': 'note',
-  'unset-variable': 'note',
-  'written-file': 'note',
-  'yaml-type': 'note',
-} as const;
-
 /** A finding about a place in a compose file. */
 export interface FileNote extends Remark {
-  kind: keyof typeof LEVELS;
+  kind: keyof typeof FILE_NOTES;
   level: FindingLevel;
   /** the variable that is not set, or the path that is copied */
   subject?: string;
@@ -48,6 +28,7 @@ export interface VariableUse {
   unset: string[];
   /** the filled text around the places of the unset variables */
   around: string[];
+  untrackedFile?: UntrackedEnvFile;
 }
 
 export interface Report {
@@ -58,6 +39,8 @@ export interface Report {
   variableUses: Map<string, VariableUse[]>;
   /** services, networks and other definitions that the files describe, such as `services.web` */
   definitions: Set<string>;
+  /** what `untrackedCopyOf` has answered for each env file, since many services may read one */
+  copies: Map<string, string | undefined>;
   /** size of the project so far, for `read/limits.ts` */
   size: { values: number; characters: number };
   /** pipes count as unreadable: one could block, and standard input belongs to the command */
@@ -72,6 +55,7 @@ export const createReport = (): Report => ({
   notes: [],
   variableUses: new Map(),
   definitions: new Set(),
+  copies: new Map(),
   size: { values: 0, characters: 0 },
 });
 
@@ -92,7 +76,7 @@ export function note(
   message: string,
   subject?: string,
 ): void {
-  report.notes.push({ kind, level: LEVELS[kind], at, key, message, subject });
+  report.notes.push({ kind, level: FILE_NOTES[kind][0], at, key, message, subject });
 }
 
 export const noteUnset = (report: Report, at: Position, key: string, name: string): void =>

@@ -31,6 +31,8 @@ export interface Input {
   params?: Record<string, string> | undefined;
   query?: object | undefined;
   body?: unknown;
+  /** The user has asked for the values of a service's settings. The server hides them otherwise. */
+  showsValues?: boolean | undefined;
 }
 
 /**

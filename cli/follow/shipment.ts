@@ -1,20 +1,17 @@
 /** What a command adds to the history: a message, and git's name of the user and commit. */
 
 import { Option } from 'commander';
-import type { DeployOptions } from '../../protocol/base/contract/results.ts';
+import { type DeployOptions, MAX_HISTORY_CHARACTERS } from '../../protocol/base/contract/results.ts';
 import { UsageError } from '../base/failure.ts';
 import type { Io } from '../base/io.ts';
 import { oneLine } from '../base/output/output.ts';
 import { gitCommit, gitUserName } from '../base/process/git.ts';
 
-/** The agent refuses longer texts. */
-const MAX_CHARACTERS = 500;
-
 /** The error is not commander's, since that would repeat the whole text. */
 function parseMessage(text: string): string {
   const line = oneLine(text);
-  if (line.length <= MAX_CHARACTERS) return line;
-  throw new UsageError(`--message has ${line.length} characters: shorten it to ${MAX_CHARACTERS}`);
+  if (line.length <= MAX_HISTORY_CHARACTERS) return line;
+  throw new UsageError(`--message has ${line.length} characters: shorten it to ${MAX_HISTORY_CHARACTERS}`);
 }
 
 export const messageOption = (): Option =>
@@ -22,7 +19,7 @@ export const messageOption = (): Option =>
 
 export async function authorQuery(place: Pick<Io, 'cwd' | 'env'>): Promise<DeployOptions> {
   const name = await gitUserName(place);
-  return { author: name && oneLine(name).slice(0, MAX_CHARACTERS) };
+  return { author: name && oneLine(name).slice(0, MAX_HISTORY_CHARACTERS) };
 }
 
 /** Git's answers about a folder, which arrive while a deploy does its other work. */

@@ -44,7 +44,8 @@ for command in $("$busybox" --list); do
 done
 # The image has no ld.so.cache, so all libraries go beside libc. The loader goes to the path in the program.
 add_libraries() {
-  needed=$(ldd "$1")
+  # A static program needs none.
+  needed=$(ldd "$1" 2>/dev/null) || return 0
   missing=$(echo "$needed" | awk '/=> not found/ { print $1; exit }')
   [ -z "$missing" ] || fail "this machine has no $missing: install the package with that library"
   folder=$(dirname "$(echo "$needed" | awk '$1 ~ /^libc\.so/ { print $3 }')")
@@ -64,11 +65,14 @@ add_tool() {
   add_libraries "$path"
 }
 for tool in ip bridge nft xtables-nft-multi xtables-legacy-multi ethtool wg; do add_tool "$tool"; done
+# Only hosts whose kernel has no WireGuard need this one.
+if command -v wireguard-go >/dev/null; then add_tool wireguard-go; fi
 for flavour in nft legacy; do ln -s "xtables-$flavour-multi" "$root/usr/sbin/iptables-$flavour"; done
 ln -s xtables-nft-multi "$root/usr/sbin/iptables"
 extensions=$(dirname "$(find /usr/lib* -name libxt_comment.so 2>/dev/null | head -n 1)")
 mkdir -p "$root$extensions"
-for match in comment standard tcp udp; do cp "$extensions/libxt_$match.so" "$root$extensions/"; done
+# iptables cannot list a table whose rules need an extension that it lacks, and those may be anybody's rules.
+cp -P "$extensions"/libxt_*.so "$extensions"/libipt_*.so "$root$extensions/"
 
 echo 'root:x:0:0:root:/:/bin/sh' >"$root/etc/passwd"
 

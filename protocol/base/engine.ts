@@ -306,6 +306,8 @@ export interface ObservedContainer {
    * (rule D14)
    */
   isHalted?: true;
+  /** that copy is a move, which does not replace this host's data */
+  isHaltedForMove?: true;
   /** it has ended after its stop signal */
   isInterrupted?: true;
   /** it is paused, and not by this agent */

@@ -23,7 +23,7 @@ export function updateSorted<T>(
 ): readonly T[] {
   let copy: T[] | undefined;
   for (const id of ids) {
-    const at = placeIn(kind, copy ?? list, id);
+    const at = placeInSorted(kind, copy ?? list, id);
     const there = (copy ?? list)[at];
     const held = there !== undefined && kind.idOf(there) === id ? there : undefined;
     const next = entryOf(id);
@@ -36,9 +36,14 @@ export function updateSorted<T>(
 }
 
 export const isInSortedList = (ids: readonly string[], id: string): boolean =>
-  ids[placeIn(ID_LIST_KIND, ids, id)] === id;
+  ids[placeInSorted(ID_LIST_KIND, ids, id)] === id;
 
-function placeIn<T>({ idOf }: SortedListKind<T>, list: readonly T[], id: string): number {
+/** Returns the index that the entry with this id has, or would have. */
+export function placeInSorted<T>(
+  { idOf }: Pick<SortedListKind<T>, 'idOf'>,
+  list: readonly T[],
+  id: string,
+): number {
   let [low, high] = [0, list.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

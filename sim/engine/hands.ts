@@ -10,7 +10,7 @@ export function die(engine: EngineModel, name: string, exitCode: number, oomKill
   if (container?.seen.state === 'running') end(engine, container, exitCode, oomKilled);
 }
 
-/** Stops a container for a copy of its volume (rule D14). */
+/** Stops a container for a move of its volume (rule D14). */
 export function halt(engine: EngineModel, name: string): void {
   if (!engine.driver) return;
   inTurn(engine.driver, name, (done) => {
@@ -19,6 +19,7 @@ export function halt(engine: EngineModel, name: string): void {
       engine.stopped.add(name);
       end(engine, container, 0);
       container.seen.isHalted = true;
+      container.seen.isHaltedForMove = true;
     }
     done();
   });

@@ -30,7 +30,7 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
   const { name, claim, ports, options } = plan;
   const id = `${engine.info.startId}-${++engine.created}`;
   const grace = options.StopTimeout === undefined ? {} : { stopGraceMs: options.StopTimeout * 1000 };
-  const { means } = imageOf(engine, plan.image);
+  const { means, volumes } = imageOf(engine, plan.image);
   const image = means ? { image: means } : {};
   const seen: ObservedContainer = {
     id,
@@ -41,7 +41,7 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
     health: 'none',
     ports,
     ...grace,
-    ...anonymousOf(plan),
+    ...anonymousOf(plan, volumes),
     hostname: options.Hostname ?? id,
     ...(plan.labels[JOINED_CONTAINERS_LABEL] && { joined: plan.labels[JOINED_CONTAINERS_LABEL] }),
   };
@@ -57,10 +57,14 @@ const livePathsOf = ({ inodes }: EngineModel, { files = [] }: ContainerPlan) =>
     path === undefined ? [] : { version, path, inode: inodes.has(path) ? inodes.get(path)! : '' },
   );
 
-/** Simulated images declare no volumes, so only mounts without a source get anonymous volumes. */
-function anonymousOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
+/** Mounts without a source get anonymous volumes, and so do the paths that the image declares. */
+function anonymousOf(
+  { name, options, unnamed: plan }: ContainerPlan,
+  declared: readonly string[],
+): Pick<ObservedContainer, 'unnamed'> {
   const mounts = options.HostConfig?.['Mounts'];
-  const anonymous = (Array.isArray(mounts) ? mounts : []).filter(isAnonymousMount).map(
+  const ofImage = declared.map((Target) => ({ Type: 'volume', Target }));
+  const anonymous = [...(Array.isArray(mounts) ? mounts : []), ...ofImage].filter(isAnonymousMount).map(
     (mount, at) =>
       plan?.inherited.find(({ path }) => path === mount.Target) ?? {
         path: mount.Target,

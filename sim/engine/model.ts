@@ -42,6 +42,8 @@ export interface ImageModel {
   missing: boolean;
   /** id and digests of the image on this host; null: the engine does not report them */
   means: ObservedContainer['image'] | null;
+  /** the paths that it declares with `VOLUME` */
+  volumes: string[];
 }
 
 interface EngineWorld {
@@ -176,6 +178,7 @@ const IMAGE: ImageModel = {
   refusal: null,
   missing: false,
   means: null,
+  volumes: [],
 };
 const TIMING: DriverTiming = {
   callMs: 10_000,

@@ -11,6 +11,7 @@ const PARTS = [
   'agent',
   'cli',
   'test',
+  'examples',
   'package.json',
   'tsconfig.json',
   'vitest.config.ts',

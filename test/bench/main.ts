@@ -63,7 +63,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   idle: { run: idle, hosts: 5 },
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
   network: { run: network, hosts: 5, tools: NETWORK_TOOLS },
-  encrypt: { run: encrypt, hosts: 4, tools: NETWORK_TOOLS },
+  encrypt: { run: encrypt, hosts: 6, tools: NETWORK_TOOLS },
   sites: { run: sites, hosts: 4, layout: LAYOUT, runs: 1, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
   bulk: { run: bulk, hosts: 2, tools: ['nc'] },

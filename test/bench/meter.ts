@@ -1,10 +1,10 @@
 /**
  * Measures throughput and new connections between two containers, on two routes that take turns each second.
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { type Bed, type Host, ok, until } from '../hosts/bed.ts';
+import { type Host, type Hosts, ok, until } from '../hosts/bed.ts';
 import { ask, runningOn } from './engines.ts';
 import type { Figures } from './figures.ts';
 
@@ -26,7 +26,7 @@ interface End {
 export interface Route {
   /** part of the names of its figures */
   name: string;
-  bed: Bed;
+  bed: Hosts;
   from: End;
   to: End;
 }
@@ -36,22 +36,37 @@ export interface Route {
  */
 export async function takeTurns(figures: Figures, runs: number, own: Route, peer: Route): Promise<void> {
   for (const route of [own, peer])
-    await until(`${route.to.address} answers`, THERE_MS, async () => (await wrk(route)) > 0);
-  for (const [figure, unit, prefix, measure] of [
-    ['throughput', 'Gbit/s', '', iperf],
-    ['connections', '1/s', 'connections_', wrk],
-  ] as const) {
-    for (let pair = 0; pair < PAIRS * runs; pair++) {
-      // Each goes first in turn, since the second finds the machine as the first has left it.
-      const speeds = new Map<Route, number>();
-      for (const route of pair % 2 === 0 ? [own, peer] : [peer, own]) speeds.set(route, await measure(route));
-      for (const route of [own, peer]) figures.add(`${figure}_${route.name}`, unit, speeds.get(route)!);
-      figures.add(`${prefix}${own.name}_vs_${peer.name}`, 'ratio', speeds.get(own)! / speeds.get(peer)!);
+    await until(`${route.to.address} answers`, THERE_MS, async () => (await wrk(route)).connections[0] > 0);
+  for (const measure of [iperf, wrk]) await alternate(figures, runs, own, peer, measure);
+}
+
+/** The figures of one turn, each with its unit. */
+type Turn = Record<string, [value: number, unit: string]>;
+
+/** Adds what `measure` finds on each of two routes, and the ratios. */
+async function alternate(
+  figures: Figures,
+  runs: number,
+  own: Route,
+  peer: Route,
+  measure: (route: Route) => Promise<Turn>,
+): Promise<void> {
+  for (let pair = 0; pair < PAIRS * runs; pair++) {
+    // Each goes first in turn, since the second finds the machine as the first has left it.
+    const turns = new Map<Route, Turn>();
+    for (const route of pair % 2 === 0 ? [own, peer] : [peer, own]) turns.set(route, await measure(route));
+    for (const [figure, [value, unit]] of Object.entries(turns.get(own)!)) {
+      const [peerValue] = turns.get(peer)![figure]!;
+      figures.add(`${figure}_${own.name}`, unit, value);
+      figures.add(`${figure}_${peer.name}`, unit, peerValue);
+      figures.add(`${figure}_${own.name}_vs_${peer.name}`, 'ratio', value / peerValue);
     }
   }
 }
 
-const sent = z.object({ end: z.object({ sum_received: z.object({ bits_per_second: z.number() }) }) });
+const sent = z.object({
+  end: z.object({ sum_received: z.object({ bits_per_second: z.number(), bytes: z.number() }) }),
+});
 
 /**
  * Starts HAProxy in a container's network. The container's own server forks for each connection, which takes
@@ -72,8 +87,15 @@ export async function serve({ bed, to: end }: Route): Promise<() => Promise<void
   return async () => void ok(await bed.exec(end.host.index, ['sh', '-c', 'kill "$(cat "$0")"', pidFile]));
 }
 
-/** Returns the Gbit/s of one TCP connection. */
-async function iperf({ bed, from, to }: Route): Promise<number> {
+/** Returns the processor time that this machine has used. Node's `cpus` lacks that of soft interrupts. */
+function busySeconds(): number {
+  const [, user, nice, system, , , hard, soft] = readFileSync('/proc/stat', 'utf8').split(/ +/, 8);
+  return [user, nice, system, hard, soft].reduce((sum, ticks) => sum + Number(ticks), 0) / 100;
+}
+
+/** Measures one TCP connection: its speed, and what it carries for a second of processor time. */
+async function iperf({ bed, from, to }: Route): Promise<Turn> {
+  const before = busySeconds();
   const serving = inside(bed, to, ['iperf3', '--server', '--one-off']);
   const client = ['iperf3', '--client', to.address, '--time', `${SECONDS}`, '--json'];
   // iperf3 exits with 0 even if the server does not listen yet, so check its output.
@@ -82,7 +104,10 @@ async function iperf({ bed, from, to }: Route): Promise<number> {
     return sent.safeParse(JSON.parse(stdout)).data;
   });
   await serving;
-  return end.sum_received.bits_per_second / 1e9;
+  return {
+    throughput: [end.sum_received.bits_per_second / 1e9, 'Gbit/s'],
+    per_processor_second: [end.sum_received.bytes / 1e6 / (busySeconds() - before), 'MB'],
+  };
 }
 
 export async function endOn(host: Host, name: string): Promise<End> {
@@ -96,11 +121,11 @@ export async function endOn(host: Host, name: string): Promise<End> {
 const pids = z.object({ State: z.object({ Pid: z.number() }) });
 
 /** Runs a program of the host in the network of a container. */
-const inside = (bed: Bed, { host, pid }: End, argv: string[]) =>
+const inside = (bed: Hosts, { host, pid }: End, argv: string[]) =>
   bed.exec(host.index, ['nsenter', '--target', `${pid}`, '--net', ...argv]);
 
 /** Returns requests a second, each on a new connection. */
-async function wrk({ bed, from, to }: Route): Promise<number> {
+async function wrk({ bed, from, to }: Route) {
   const argv = [
     'wrk',
     '-t1',
@@ -111,5 +136,6 @@ async function wrk({ bed, from, to }: Route): Promise<number> {
     `http://${to.address}:${SERVER_PORT}/`,
   ];
   const { stdout } = await inside(bed, from, argv);
-  return Number(/Requests\/sec: +([\d.]+)/.exec(stdout)?.[1] ?? 0);
+  const rate = Number(/Requests\/sec: +([\d.]+)/.exec(stdout)?.[1] ?? 0);
+  return { connections: [rate, '1/s'] } satisfies Turn;
 }

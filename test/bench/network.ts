@@ -5,15 +5,15 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '../../cli/connection/client/client.ts';
-import { type Bed, type Host, ok, until } from '../hosts/bed.ts';
-import { tell } from '../hosts/mesh.ts';
+import { type Bed, type Host, type Hosts, ok, until } from '../hosts/bed.ts';
+import { type MeshChoice, tell } from '../hosts/mesh.ts';
 import { untilAllAlive } from '../hosts/scenario.ts';
 import { measure } from './deploy.ts';
 import { ask, countRunning } from './engines.ts';
 import type { Figures } from './figures.ts';
 import { endOn, type Route, serve, THERE_MS, takeTurns, WIRED_MS } from './meter.ts';
 import { HTTPD, type Peer } from './peers/peer.ts';
-import { shoalWith, specOf } from './peers/shoal.ts';
+import { shoalAs, shoalWith, specOf } from './peers/shoal.ts';
 import { createService, swarm } from './peers/swarm.ts';
 
 const SIZES = [1, 10, 30];
@@ -39,9 +39,9 @@ export async function network(bed: Bed, runs: number, figures: Figures): Promise
 }
 
 /** Returns a bed of only these hosts. `host(1)` is the first of them; all else goes by a host's own index. */
-export function partOf(bed: Bed, ...indexes: number[]): Bed {
+export function partOf<T extends Hosts>(bed: T, ...indexes: number[]): T {
   const hosts = indexes.map((index) => bed.host(index));
-  return { ...bed, hosts: () => hosts, host: (nth) => hosts[nth - 1]! };
+  return { ...bed, hosts: () => hosts, host: (nth: number) => hosts[nth - 1]! };
 }
 
 async function joinOthers(bed: Bed, members: Bed): Promise<void> {
@@ -54,7 +54,7 @@ async function joinOthers(bed: Bed, members: Bed): Promise<void> {
   await flat.down(bed);
 }
 
-type Side = [figure: string, bed: Bed, network: string];
+type Side = [figure: string, bed: Hosts, network: string];
 
 export async function compare(figures: Figures, runs: number, ours: Side, theirs: Side): Promise<void> {
   const [own, peer] = [await routeOf(ours), await routeOf(theirs)];
@@ -98,8 +98,9 @@ export async function besideFlat(
   bed: Bed,
   path: 'vxlan' | 'host-gw',
   run: () => Promise<void>,
+  choice: MeshChoice = {},
 ): Promise<void> {
-  const peer = shoalWith('--network', path);
+  const peer = shoalAs(choice, ['--network', path]);
   await peer.up(bed);
   const services = [{ ...specOf('ends', 1), Mode: { Global: {} } }];
   await createClient(bed.host(1).shoalSocket).call('POST /deploy', { body: { services } });
@@ -117,7 +118,7 @@ export const subnetOf = (host: Host): string => `10.99.${host.index}.0/24`;
  * Sets up plain routing by hand: a bridge on each host, and a route to that of the other, which ends with the
  * words of `wayTo`.
  */
-export async function routeByHand(bed: Bed, mtu: number, wayTo: (other: Host) => string[]): Promise<void> {
+export async function routeByHand(bed: Hosts, mtu: number, wayTo: (other: Host) => string[]): Promise<void> {
   const hosts = [bed.host(1), bed.host(2)] as const;
   for (const [host, other] of [hosts, hosts.toReversed() as [Host, Host]] as const) {
     const { index } = host;

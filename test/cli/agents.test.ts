@@ -1,7 +1,7 @@
 /** The command line with real agents and the process engine: how agents start, join, leave and end. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, it } from 'vitest';
@@ -103,6 +103,7 @@ it('a second host joins after a failed try, shows up in a followed log, leaves, 
   inviter.kill('SIGSTOP');
   const joiner = await startAgent(second);
   const cut = on(second, 'join', invite);
+  await until('the join has begun', async () => existsSync(join(second.dir, 'data', 'store')));
   await sleep(1_500);
   expect((await on(second, 'leave')).err).toContain('is joining or leaving a mesh');
   await endAgent(joiner, 'SIGKILL');

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type FakeAgent, host, service, startFakeAgent, task } from './fake-agent.ts';
 import { LAUNCHER } from './hosts.ts';
 import { shoal } from './run.ts';
@@ -67,6 +67,9 @@ const cases: [string[], string[]][] = [
   [['rm', '--stack', ''], ['shop']],
 ];
 it.each(cases)('%j is completed to %j', async (words, expected) => {
+  // The command waits only briefly for names, which a busy machine can exceed.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
   const { code, out } = await shoal(['__complete', '--', ...words], { socket: agent.socket });
   expect({ code, found: out.split('\n').filter((line) => line !== '') }).toEqual({
     code: 0,

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { BUILT_IMAGE_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type FakeAgent, refuse, SILENCE, service, startFakeAgent, task } from './fake-agent.ts';
@@ -50,6 +50,9 @@ describe('an edited file', () => {
   });
 
   it.each(['restart web', 'exec web true'])('`%s` advises deploying that service alone', async (line) => {
+    // The check of `exec` has a short timeout, which a busy machine can exceed.
+    const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation(() => new AbortController().signal);
+    onTestFinished(() => timeout.mockRestore());
     agent.answers['GET /tasks'] = () => [];
     expect((await compose(line)).err).toContain(`${ADVICE}\n`);
     agent.answers['GET /services/:service'] = deployed({ [BUILT_IMAGE_ID_LABEL]: 'sha256:1' });

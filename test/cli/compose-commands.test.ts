@@ -5,7 +5,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { createHost, endAll, type Host, on, startAgent, until } from './hosts.ts';
 import { shoal } from './run.ts';
 
@@ -79,6 +79,9 @@ it('restart follows depends_on, and refuses if a file was edited', async () => {
   const before = await linesOf('ps -q db');
   writeFileSync(join(cwd, 'motd'), 'new');
   const refused = await compose('-p shop restart');
+  // The check of `exec` has a short timeout, which a busy machine can exceed.
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation(() => new AbortController().signal);
+  onTestFinished(() => timeout.mockRestore());
   const noted = await compose('exec db true');
   writeFileSync(join(cwd, 'motd'), 'old');
   expect(noted).toMatchObject({ code: 0, err: expect.stringContaining('deployed copy of motd') });

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type FakeAgent, service, startFakeAgent, task } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -139,8 +139,11 @@ it('COMPOSE_DISABLE_ENV_FILE leaves .env unread', async () => {
 it('reads a pipe only once', async () => {
   const pipe = join(root, 'pipe');
   execFileSync('mkfifo', [pipe]);
-  // A second read gets another file instead of blocking.
-  const script = 'for image in first second; do echo "services: {a: {image: $image}}" > "$0"; sleep 1; done';
+  // A second read gets another file instead of blocking. That comes through a new pipe, since a slow first
+  // read would otherwise get both files.
+  const script = `for image in first second; do
+    { echo "services: {a: {image: $image}}"; mkfifo "$0.next"; mv "$0.next" "$0"; } > "$0"
+  done`;
   const writer = spawn('sh', ['-c', script, pipe]);
   const { out } = await compose(`-f ${pipe} config --images`);
   writer.kill();
@@ -155,6 +158,9 @@ it.each([
   ['compose -p ', 'blog shop'],
   ['compose -p shop ps --se', '--services'],
 ])('completes "%s" with %s', async (line, words) => {
+  // The command waits only briefly for names, which a busy machine can exceed.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
   const { out } = await shoal(['__complete', '--', ...line.split(' ')], { socket: agent.socket, cwd });
   expect(out.trim().replaceAll('\n', ' ')).toBe(words);
 });

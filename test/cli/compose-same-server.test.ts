@@ -61,6 +61,17 @@ it.each([
   expect(Object(agent.asked.at(-1)?.body)[key]).toEqual([folder]);
 });
 
+it('a replacement sends its git name, commit and message for the history', async () => {
+  const env = { PATH: process.env['PATH']!, GIT_CONFIG_NOSYSTEM: '1' };
+  const git = (line: string) => execSync(`git ${line}`, { cwd, env, stdio: 'pipe' }).toString().trim();
+  for (const line of ['init', 'config user.name Ops', 'config user.email ops@example.test']) git(line);
+  git('commit --allow-empty -m first');
+  const commit = git('rev-parse --short HEAD');
+  const sent = () => run('deploy --replace-compose -m moved', { env }).then(() => agent.asked.at(-1)?.query);
+  // Try again, since a command leaves out what git has not told in time on a busy machine.
+  await expect.poll(sent).toEqual({ author: 'Ops', commit, message: 'moved' });
+});
+
 it('the dry run of a replacement ends with 1 if consent is missing', async () => {
   const findings = [{ kind: 'ipv6-clients', level: 'ask', text: 'a port would lose its IPv6 clients' }];
   const services = [{ service: 'shop_web', result: 'created', differences: [], tasks: [], findings }];

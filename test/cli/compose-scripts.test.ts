@@ -63,7 +63,7 @@ it.concurrent.each([
   ['failure', '--abort-on-container-failure', 5],
   ['no-failure', '--abort-on-container-failure good', 0],
   ['cut-off', '--exit-code-from db db good', 143],
-  ['trapped', '--exit-code-from trapping trapping bad', 9],
+  ['trapped', '--exit-code-from trapping trapping late', 9],
   ['unknown', '--exit-code-from typo', 2],
   ['detached', '-d --exit-code-from good', 2],
   ['nowhere', '--wait-timeout 1 --exit-code-from lost lost', 1],
@@ -74,11 +74,17 @@ it.concurrent.each([
       profiles: ['x'],
       deploy: { placement: { constraints: ['node.labels.a==b'] } },
     });
-    const trapping = running('trap "exit 9" TERM; while :; do sleep 0.1; done', { profiles: ['x'] });
+    const trapped = join(first.dir, name, 'trapped');
+    const trapping = running(`trap "exit 9" TERM; touch ${trapped}; while :; do sleep 0.1; done`, {
+      profiles: ['x'],
+    });
+    // It must not fail before the trap is set.
+    const late = running(`until [ -e ${trapped} ]; do sleep 0.1; done; sleep 1; exit 5`, { profiles: ['x'] });
     const compose = project(name, {
       db,
       lost,
       trapping,
+      late,
       good: running('true'),
       bad: running('sleep 1; exit 5'),
     });

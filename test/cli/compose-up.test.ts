@@ -189,7 +189,7 @@ describe('compose up', () => {
     expect(agent.asked.find(({ path }) => path === '/services/shop_web/logs')?.query).toMatchObject({
       follow: 'true',
     });
-  }, 20_000);
+  });
 });
 
 it('`up -V` asks for new containers with empty volumes', async () => {

@@ -227,7 +227,7 @@ describe.skipIf(!hasScript)('exec -it on a real terminal', () => {
   ])('restores its settings when %s', async (_, end, code) => {
     const pidFile = join(dirname(agent.socket), 'pid');
     const { child, said } = inTerminal(pidFile);
-    const exited = once(child, 'exit');
+    const closed = once(child, 'close');
     const command = await begun();
     const pid = Number(existsSync(pidFile) && readFileSync(pidFile, 'utf8'));
     const tty = execFileSync('ps', ['-o', 'tty=', '-p', String(pid)], { encoding: 'utf8' }).trim();
@@ -236,7 +236,7 @@ describe.skipIf(!hasScript)('exec -it on a real terminal', () => {
     execFileSync('stty', ['-F', `/dev/${tty}`, 'cols', '91', 'rows', '17']);
     await until('the new size arrives', async () => command.sizes.at(-1) === '91x17');
     end(command, pid);
-    await exited;
+    await closed;
     const [before, after] = settingsOf(said());
     expect(before).toBeDefined();
     expect(after).toBe(before);

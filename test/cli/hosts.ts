@@ -102,16 +102,20 @@ export { on };
 export const inviteOf = async (host: Host, uses = 1): Promise<string> =>
   (await on(host, 'invite', '--uses', `${uses}`)).out.trim();
 
+/** Waits until `host` can give tasks to `other`, which the end of a join does not promise. */
+export const untilUsable = (host: Host, other: Host): Promise<void> =>
+  until(`${host.name} reaches ${other.name}, whose engine is up`, async () => {
+    const { out } = await on(host, 'host', 'inspect', other.name);
+    return out.includes('state: alive') && out.includes('engine: process');
+  });
+
 /** Starts two agents in one mesh, and waits until the first one hears the second. */
 export async function twoHosts(): Promise<[Host, Host]> {
   const [first, second] = [await createHost('first'), await createHost('second')];
   for (const host of [first, second]) await startAgent(host);
   for (const ran of [await on(first, 'init'), await on(second, 'join', await inviteOf(first))])
     if (ran.code !== 0) throw new Error(ran.err);
-  await until('the first host reaches the second, whose engine is up', async () => {
-    const { out } = await on(first, 'host', 'inspect', 'second');
-    return out.includes('state: alive') && out.includes('engine: process');
-  });
+  await untilUsable(first, second);
   return [first, second];
 }
 
@@ -134,7 +138,8 @@ export const endHosts = async (): Promise<void> => {
   for (const child of running) await endAgent(child, 'SIGTERM');
   for (const name of readdirSync(temporary)) {
     for (const pid of processContainers(join(temporary, name, 'data'))) killHard(-pid);
-    rmSync(join(temporary, name), { recursive: true, force: true });
+    // A task that was just killed may still finish a write in this folder.
+    rmSync(join(temporary, name), { recursive: true, force: true, maxRetries: 10 });
   }
 };
 

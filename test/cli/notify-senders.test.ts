@@ -1,9 +1,15 @@
 /** Each sender of alerts before a receiver on loopback: the form, the limits, users' text, and faults. */
 
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Socket } from 'node:net';
+import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { deliverAlert } from '../../agent/drivers/notify/deliver.ts';
 import { parseAlertTarget } from '../../agent/drivers/notify/target.ts';
-import type { AlertItem, AlertMessage, AlertTargetKind } from '../../protocol/base/contract/notify.ts';
+import type {
+  AlertItem,
+  AlertMessage,
+  AlertTarget,
+  AlertTargetKind,
+} from '../../protocol/base/contract/notify.ts';
 import { MAIL_LOGIN, type Receiver, startMailServer, startReceiver } from '../receivers.ts';
 
 const NASTY =
@@ -173,6 +179,20 @@ describe('mail', async () => {
       error: expect.stringContaining('does not offer working STARTTLS'),
     });
     expect(server.logins).toEqual([]);
+  });
+
+  it('crosses the network in plain text only with ?tls=off, or for a target of 0.8', async () => {
+    const url = `smtp://${server.place}`;
+    const added = (url: string) =>
+      deliverAlert(parseAlertTarget({ url, to: ['ops@example.test'] }) as AlertTarget, messageOf(LOSS));
+    expect(await added(url)).toEqual({ ok: true });
+    // The server on loopback now passes for another machine.
+    const peer = vi.spyOn(Object(Socket.prototype), '_getpeername').mockReturnValue({ address: '192.0.2.1' });
+    onTestFinished(() => peer.mockRestore());
+    server.got.length = 0;
+    expect(await added(url)).toMatchObject({ error: expect.stringContaining('add ?tls=off') });
+    expect(server.got).toEqual([]);
+    expect([await added(`${url}?tls=off`), await mail(url)]).toEqual([{ ok: true }, { ok: true }]);
   });
 
   it('greets with the domain of its sender, and tells the code of a refusal', async () => {

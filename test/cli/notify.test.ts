@@ -7,7 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createClient } from '../../cli/connection/client/client.ts';
 import type { ListedAlertTarget } from '../../protocol/base/contract/notify.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
+import { encode } from '../../protocol/base/wire/codec.ts';
 import { startMailServer, startReceiver } from '../receivers.ts';
 import { selfSigned } from '../self-signed.ts';
 import { createHost, deploy, endAll, type Host, inviteOf, on, startAgent, until } from './hosts.ts';
@@ -116,6 +119,20 @@ it('mail goes by STARTTLS and by TLS, and not to a server that is not trusted', 
   expect(await notify('rm', HOOK)).toMatchObject({ code: 2 });
 });
 
+it('a mail target of 0.8 stays as it is when a script adds it again', async () => {
+  const [url, to] = [`smtp://${servers[0].place}`, 'ops@example.test'];
+  const content = Buffer.from(encode({ kind: 'mail', url, to: [to], from: to })).toString('base64');
+  const body = { type: 'target', name: 'old', content };
+  await createClient(first!.socket).call('POST /objects', { body });
+  for (const _ of [1, 2]) {
+    const { out, err } = await notify('add', url, '--to', to);
+    expect(out + err).toMatch(/replaced the target old .*falls back to plain text/s);
+  }
+  await notify('rm', 'old');
+  expect((await notify('add', url, '--to', to)).err).not.toContain('plain text');
+  await notify('rm', 'mail');
+});
+
 it('a failed job shows in alerts, and a paused target hears of it after the resume', async () => {
   await notify('add', `${HOOK}/beside`, '--name', 'beside');
   await notify('add', `${HOOK}/alive`, '--every', '1s');
@@ -133,7 +150,8 @@ it('a failed job shows in alerts, and a paused target hears of it after the resu
     state: 'firing',
     alerts: [{ kind: 'job-failed' }],
   });
-  expect(receiver.got.filter(({ path }) => path.endsWith('/alive')).length).toBeGreaterThan(1);
+  const signsOfLife = (): number => receiver.got.filter(({ path }) => path.endsWith('/alive')).length;
+  await expect.poll(signsOfLife).toBeGreaterThan(1);
   for (const name of ['beside', 'watcher']) await notify('rm', name);
   await on(first!, 'rm', 'test_once');
 });
@@ -167,6 +185,8 @@ it('no address is in the events, the log or the data of an agent', async () => {
   const stored = readdirSync(join(first!.dir, 'data'), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name));
-  const all = [...stored, join(dir, 'agents.log')].map((file) => readFileSync(file, 'latin1')).join() + log;
+  // The agent is running, so a temporary file may be gone by now.
+  const texts = stored.map((file) => tryOr('', () => readFileSync(file, 'latin1')));
+  const all = [...texts, readFileSync(join(dir, 'agents.log'), 'latin1')].join() + log;
   expect([all.includes('webhook'), all.includes(TOKEN)]).toEqual([true, false]);
 });

@@ -2,7 +2,17 @@
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { processContainers } from '../../cli/demo/processes.ts';
-import { createHost, deploy, endAgent, endAll, inviteOf, on, startAgent, until } from './hosts.ts';
+import {
+  createHost,
+  deploy,
+  endAgent,
+  endAll,
+  inviteOf,
+  on,
+  startAgent,
+  until,
+  untilUsable,
+} from './hosts.ts';
 
 afterAll(endAll);
 
@@ -13,6 +23,7 @@ it('a removed host stops its tasks and leaves when its agent returns, and can jo
   await on(first, 'init');
   const invite = await inviteOf(first);
   expect(await on(away, 'join', invite)).toMatchObject({ code: 0 });
+  await untilUsable(first, away);
   expect(await deploy(first, 'sleeper', 'global', 'sleep 600')).toMatchObject({ code: 0 });
   const runs = (): number => processContainers(join(away.dir, 'data')).length;
   expect(runs()).toBeGreaterThan(0);

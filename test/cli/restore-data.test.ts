@@ -64,7 +64,7 @@ async function putBack(volume: string, ...flags: string[]): Promise<void> {
 }
 
 async function untilStarts(path: string, ...starts: string[]): Promise<void> {
-  const read = (): string[] => readFileSync(join(path, 'starts'), 'utf8').trim().split('\n');
+  const read = (): string[] => readFileSync(join(path, 'starts'), 'utf8').split('\n').slice(0, -1);
   await until(`${starts.length} starts in ${path}`, async () => read().length >= starts.length);
   expect(read()).toEqual(starts);
 }
@@ -91,6 +91,12 @@ beforeAll(async () => {
     volumes: { data: {}, shard: {}, early: {}, each: {} },
     secrets: { password: { file: './password' } },
   });
+  // A task counts as running before its script has noted the start.
+  const shardHost = (await homeOf(first, 'k_shard')) === 'first' ? first : second;
+  await untilStarts(volumeFolder(shardHost, 'k_shard'), 'empty');
+  await untilStarts(volumeFolder(second, 'k_data'), 'empty');
+  for (const volume of ['k_early', 'k_each']) await untilStarts(volumeFolder(first, volume), 'empty');
+  await untilStarts(folder, 'empty');
   expect(await on(first, 'backup', '--keys', file)).toMatchObject({ code: 0 });
   for (const volume of ['k_data', 'k_shard', 'k_early', folder])
     tars.set(volume, (await on(first, 'volume', 'backup', volume)).out);
@@ -178,6 +184,7 @@ it('in a new mesh tasks wait for their files, whether these come before the rest
 it('--overwrite leaves a volume where a move or `volume use` has put it', async () => {
   await deploy(first, 'o', { services: { db: writer('data') }, volumes: { data: {} } });
   const to = (await homeOf(first, 'o_data')) === 'first' ? second : first;
+  await untilStarts(volumeFolder(to === first ? second : first, 'o_data'), 'empty');
   const before = join(first.dir, 'before.json');
   await on(first, 'backup', before);
   expect(await on(first, 'volume', 'move', 'o_data', '--to', to.name)).toMatchObject({ code: 0 });

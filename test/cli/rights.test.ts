@@ -294,6 +294,7 @@ describe('a worker', () => {
       'image',
       'inService',
       'oldTasks',
+      'operations',
       'platforms',
       'proxy',
       'requests',

@@ -22,6 +22,7 @@ import {
   startAgent,
   twoHosts,
   until,
+  untilUsable,
 } from './hosts.ts';
 import { ignoringWaits, withoutWaitNotes } from './run.ts';
 
@@ -136,6 +137,7 @@ describe('a command of shoal run', () => {
     const third = await createHost('third');
     const agent = await startAgent(third);
     expect(await on(third, 'join', await inviteOf(first))).toMatchObject({ code: 0 });
+    await untilUsable(first, third);
     const ran = on(first, 'run', '--host', 'third', 'web', '--', 'sleep', '1000');
     await until('it runs', async () => (await on(first, 'ps', 'host:third')).out.includes('running'));
     await on(third, 'leave', '--force');

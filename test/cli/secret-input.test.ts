@@ -34,12 +34,12 @@ it('a secret in place of a file is not repeated', async () => {
 });
 
 it('a secret that is typed is stored, and not shown', async () => {
-  agent.answers = { 'GET /files/:kind': () => [], 'POST /files': () => ({ updated: [] }) };
+  agent.answers = { 'GET /files/:kind': () => [], 'POST /files': () => ({ services: [], updated: [] }) };
   const stdin = Object.assign(new PassThrough(), { isTTY: true });
   stdin.end('opensesame\r');
   const { code, out, err } = await shoal(['secret', 'set', 'db'], { socket: agent.socket, stdin });
   expect({ code, err }).toEqual({ code: 0, err: 'Content of secret db: \n' });
-  expect(out).toMatch(/^secret db is stored\n/);
+  expect(out).toMatch(/^secret db is created, and no service uses it\n/);
   expect(out).not.toContain('opensesame');
   const content = Buffer.from('opensesame').toString('base64');
   expect(agent.asked.at(-1)?.body).toEqual({ kind: 'secret', name: 'db', content });
@@ -54,7 +54,7 @@ it.each([
   [null, Buffer.from('hush')],
   [null, Buffer.from([0x41, 0, 0x9c, 0xff, 0x0a, 0x03])],
 ])('a secret is stored as it is, with the note: %s', async (note, bytes) => {
-  agent.answers = { 'GET /files/:kind': () => [], 'POST /files': () => ({ updated: [] }) };
+  agent.answers = { 'GET /files/:kind': () => [], 'POST /files': () => ({ services: [], updated: [] }) };
   const { err } = await shoal(['secret', 'set', 'db'], {
     socket: agent.socket,
     stdin: Readable.from([bytes]),

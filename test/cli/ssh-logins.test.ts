@@ -66,7 +66,8 @@ describe.skipIf(withoutSshd)('a command by ssh', () => {
   afterEach(async () => {
     vi.restoreAllMocks();
     await sshd.close();
-    rmSync(dir, { recursive: true });
+    // A script that is just starting may still note its parent in this folder.
+    rmSync(dir, { recursive: true, maxRetries: 10 });
   });
 
   it('logs in once, however many requests it sends', async () => {
@@ -95,6 +96,10 @@ describe.skipIf(withoutSshd)('a command by ssh', () => {
   });
 
   it('gives up a login that has gone silent', async () => {
+    // ssh takes the first value of an option, so the short timeout does not apply to new logins.
+    const patient = `#!/bin/sh\nPATH=${sshd.env.PATH}\nexec ssh -o ConnectTimeout=60 "$@"\n`;
+    writeFileSync(join(dir, 'ssh'), patient, { mode: 0o755 });
+    sshd.env.PATH = dir;
     const command = async (client: Client) => {
       await follow(client);
       const pid = servingPid();

@@ -103,6 +103,7 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
     );
     const { code, err } = await remote('deploy', 'shop');
     expect({ code, err }).toMatchObject({ code: 0 });
+    await expect.poll(async () => (await on(host, 'logs', 'shop_web')).out).toContain('from here');
     const { out } = await remote('logs', '--no-prefix', 'shop_web');
     expect(out).toBe('from here\n');
   });

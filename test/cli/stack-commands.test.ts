@@ -119,7 +119,7 @@ it('a scheduled job shows its next run, and how its last one has ended', async (
   expect((await shoal('whatif --lose h1')).out).toContain('the scheduled job odd_bad could not run');
   expect(await shoal('job run odd_bad')).toMatchObject({
     code: 7,
-    err: expect.stringMatching(/^no\n.*failed with code 7/),
+    err: expect.stringMatching(/^(shoal: the run is waiting: .*\n)*no\n.*failed with code 7/),
   });
   expect((await shoal('services')).out).toContain('the last run failed with code 7');
   expect((await shoal('stacks')).out).toContain('1 scheduled, 1 failed');

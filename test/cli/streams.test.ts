@@ -20,6 +20,7 @@ import {
   on,
   startAgent,
   until,
+  untilUsable,
 } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 
@@ -33,6 +34,7 @@ beforeAll(async () => {
   expect(await on(first, 'init')).toMatchObject({ code: 0 });
   other = await startAgent(second);
   expect(await on(second, 'join', await inviteOf(first))).toMatchObject({ code: 0 });
+  await untilUsable(first, second);
   const script = 'i=0; while :; do echo line $$i; i=$$((i+1)); sleep 0.2; done';
   expect(await deploy(first, 'count', 'global', script)).toMatchObject({ code: 0 });
 });
@@ -241,7 +243,8 @@ describe('events', () => {
     expect(ofCount.length).toBeGreaterThan(0);
     expect(ofCount.every(({ service }) => service === 'test_count')).toBe(true);
     expect((await events('--host', 'second')).every(({ host }) => host === 'second')).toBe(true);
-    expect(await events('--since', '1ms')).toEqual([]);
+    // An event may happen while the hosts are asked.
+    await expect.poll(() => events('--since', '1ms')).toEqual([]);
     expect((await events('--service', 'test_late')).length).toBeGreaterThan(0);
     expect((await on(first, 'events', '--service', 'test_cuont')).err).toMatch(/did you mean '?test_count/);
     // This event is older than the restart of the second host's agent.

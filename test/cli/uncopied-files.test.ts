@@ -66,3 +66,24 @@ it('a deployer hears of missing files in a granted folder, and of nothing outsid
   for (const way of ['link', '..'])
     expect(await answerAbout(`${way}/compose.yaml`)).toBe(await answerAbout(`${way}/missing`));
 });
+
+it('a deploy is refused while a folder with `create_host_path: false` is missing', async () => {
+  const own = await createHost('second');
+  await startAgent(own, ['--socket', own.socket]);
+  await on(own, 'init');
+  const source = join(own.dir, 'disk');
+  function deploy(create_host_path: boolean, mode: string) {
+    const volumes = [{ type: 'bind', source, target: '/a', bind: { create_host_path } }];
+    const services = { db: { image: 'x', volumes, deploy: { mode } } };
+    writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services }));
+    return shoal(['deploy', '--dry-run'], { socket: own.socket, cwd });
+  }
+  const modes = ['replicated', 'global'];
+  for (const mode of modes) {
+    const err = expect.stringContaining(`${source} does not exist on second`);
+    expect(await deploy(false, mode)).toMatchObject({ code: 1, err });
+    expect(await deploy(true, mode)).toMatchObject({ code: 0 });
+  }
+  mkdirSync(source);
+  for (const mode of modes) expect(await deploy(false, mode)).toMatchObject({ code: 0 });
+});

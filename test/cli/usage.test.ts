@@ -86,6 +86,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     ],
     [['deploy'], 'there is no compose file in / or in its parent folders: specify one with -f FILE'],
     [['deploy', 'shop.yml'], 'shop.yml is a file, not the name of a stack: write -f shop.yml'],
+    [['exec', 'a b', '-it', 'sh'], "-it must come before the task: use shoal exec -it 'a b' ..."],
     [['exec', 'web', '-it', 'sh'], '-it must come before the task: use shoal exec -it web ...'],
     [['deploy', '-f', 'x.yaml', 'tasks'], "the stack name 'tasks' is reserved in DNS; choose another"],
     [['--socket'], '--socket needs a value: --socket <path>'],

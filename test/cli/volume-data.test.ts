@@ -107,6 +107,9 @@ it('a volume moves with its task, and back again, but never over other data', as
     [first, 'first'],
   ] as const) {
     const source = host === first ? second : first;
+    const log = join(volumeFolder(source, 'shop_db'), 'log');
+    writeFileSync(log, '');
+    await until('the writer has set its trap', async () => readFileSync(log).length > 0);
     writeFileSync(join(volumeFolder(source, 'shop_db'), 'stops'), '');
     const moved = await on(first, 'volume', 'move', 'shop_db', '--to', other, '-d');
     expect(moved).toMatchObject({ code: 0, out: expect.stringContaining(`moved shop_db to ${other}`) });
@@ -171,9 +174,9 @@ it('any client can find a move, follow it and cancel it, on the host with the da
 });
 
 /** Cancels a move to the first host once so many bytes are sent, and returns its error. */
-async function cancelledAt(bytes: number): Promise<unknown> {
+async function cancelledAt(bytes: number, bytesPerSecond = 2 * MIB): Promise<unknown> {
   const client = createClient(first.socket);
-  const move = { params: { volume: 'shop_db' }, body: { to: 'first', bytesPerSecond: 2 * MIB } };
+  const move = { params: { volume: 'shop_db' }, body: { to: 'first', bytesPerSecond } };
   let operation = '';
   try {
     for await (const line of client.operation('POST /volumes/:volume/move', move)) {
@@ -220,7 +223,8 @@ it('refuses a bandwidth limit without a unit, or without data to move', async ()
 });
 
 it('a move goes on at once where a cancelled one was, and its event says who asked', async () => {
-  expect(await cancelledAt(5 * MIB)).toMatchObject({ code: 'CANCELLED' });
+  // The rest of the copy must last until the cancel comes.
+  expect(await cancelledAt(5 * MIB, MIB / 2)).toMatchObject({ code: 'CANCELLED' });
   const moved = await shoal(['volume', 'move', 'shop_db', '--to', 'first'], {
     socket: first.socket,
     env: { USER: 'ci' },

@@ -121,3 +121,16 @@ test('an old agent, another mesh and a port in use each get their line', async (
   await expect.poll(() => JSON.stringify(tab.heard)).toContain('another mesh');
   expect(foreign.streams.size).toBe(0);
 });
+
+test("a service's values reach a tab only when it asks, whatever their names and looks", async () => {
+  const agent = await startAgent('a');
+  const ContainerSpec = { Image: 'keycloak:1', Args: ['mark-1'], Env: ['DSN=mark-2', 'PASS_MARKS=mark-3'] };
+  const spec = { Name: 'web', Labels: { note: 'mark-4' }, TaskTemplate: { ContainerSpec } };
+  agent.answers['GET /services/:service'] = () => ({ spec });
+  const tab = await readyTab((await serve([agent])).url);
+  const ask = (input: object) => tab.ask({ type: 'call', route: 'GET /services/:service', input });
+  await ask({ params });
+  expect(JSON.stringify(tab.heard)).not.toContain('mark-');
+  expect(JSON.stringify(tab.heard)).toMatch(/keycloak:1.*DSN=/);
+  expect(await ask({ params, showsValues: true })).toMatchObject({ value: { data: { spec } } });
+});

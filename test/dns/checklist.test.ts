@@ -75,7 +75,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
   });
 
   const ask = (name: string, type = 'A', server = dns, from?: string) =>
-    askUdp(portOf(server), question(name, type), 5_000, from);
+    askUdp(portOf(server), question(name, type), undefined, from);
   /** Checks that the output of `dig` matches all of these. */
   const says =
     (words: string, ...patterns: RegExp[]) =>
@@ -83,11 +83,9 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
       const said = await dig(portOf(dns), words);
       for (const pattern of patterns) expect(said).toMatch(pattern);
     };
-  const hears = (packet: Buffer) =>
-    askUdp(portOf(dns), packet, SILENCE_MS).then(
-      ({ rcode }) => rcode,
-      () => 'silence',
-    );
+  const hears = async (packet: Buffer) => (await askUdp(portOf(dns), packet)).rcode;
+  const expectSilence = (packet: Buffer) =>
+    expect(askUdp(portOf(dns), packet, SILENCE_MS)).rejects.toThrow('no answer');
   /** Checks that these names are answered without asking an upstream. */
   const stays =
     (...names: string[]) =>
@@ -215,7 +213,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
       async () => {
         const response = question(WEB, 'A');
         response[2]! |= 0x80;
-        expect(await hears(response)).toBe('silence');
+        await expectSilence(response);
       },
     ],
     [
@@ -275,7 +273,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
       '25 forwarding skips a dead upstream, fetches whole answers over TCP, and gives a reason when it fails',
       says('ok.example.com', /status: NOERROR/, /flags: qr rd ra;/, /192\.0\.2\.1/),
       says('long.example.com', /ANSWER: 30,/),
-      says('silent.example.com +time=5', /status: SERVFAIL/, /EDE: 22/),
+      says('silent.example.com', /status: SERVFAIL/, /EDE: 22/),
     ],
     [
       '26 forwarding answers again from memory',
@@ -330,7 +328,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
         expect(await hears(Buffer.from('126701000001000000000000c00c00010001', 'hex'))).toBe('FORMERR');
         expect(await hears(Buffer.concat([question(WEB, 'A'), Buffer.of(0)]))).toBe('FORMERR');
         expect(await hears(question(WEB, 'A').subarray(0, 20))).toBe('FORMERR');
-        expect(await hears(question(WEB, 'A').subarray(0, 11))).toBe('silence');
+        await expectSilence(question(WEB, 'A').subarray(0, 11));
       },
     ],
     [

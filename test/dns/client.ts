@@ -22,7 +22,7 @@ const QUIET_MS = 500;
 
 /** Returns what dig prints for `words`, which are separated by spaces. */
 export async function dig(port: number, words: string): Promise<string> {
-  const options = ['+tries=1', '+time=5', ...words.split(' ')];
+  const options = ['+tries=1', '+time=60', ...words.split(' ')];
   const { stdout } = await run('dig', ['@127.0.0.1', '-p', `${port}`, ...options]).catch((error) => error);
   return stdout;
 }
@@ -74,7 +74,9 @@ export async function countReplies(port: number, packet: Uint8Array, count: numb
   await new Promise<void>((connected) => socket.connect(port, '127.0.0.1', connected));
   for (let i = 0; i < count; i++) await new Promise((sent) => socket.send(packet, sent));
   // On a busy machine, the sending alone may take longer than the quiet time.
-  timer = setTimeout(resolve, QUIET_MS);
+  // A stalled server is quiet too, so the count goes on until its limit has shown.
+  const mayEnd = (): boolean => counts.truncated > 0 || performance.now() - startMs > 60_000;
+  timer = setTimeout(() => (mayEnd() ? resolve() : timer?.refresh()), QUIET_MS);
   await promise.finally(() => socket.close());
   return counts;
 }

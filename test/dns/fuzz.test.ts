@@ -24,7 +24,7 @@ const residentMb = (pid: number): number =>
   Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024;
 
 test('no query ends the server, stops it or makes its memory grow', {
-  timeout: 30_000 + PACKETS,
+  timeout: 300_000 + PACKETS,
 }, async () => {
   const server = fork(new URL('stalling-agent.ts', import.meta.url));
   const [port] = await once(server, 'message');

@@ -110,8 +110,10 @@ test('no port is lost when threads die one after the other', async () => {
     await threads.at(-1)!.terminate();
     await expect.poll(() => threads.length, { interval: 1 }).toBe(death + 1);
   }
+  await expect.poll(() => heard.has(threads.at(-1)!)).toBe(true);
   await expect.poll(() => dns!.bound).toEqual([{ address: '127.0.0.1', port }]);
-  expect((await askUdp(port, WEB)).rcode).toBe('NOERROR');
+  // A question is lost while the port passes from the main thread to the new one.
+  await expect.poll(() => rcode(port)).toBe('NOERROR');
 });
 
 test.skipIf(process.getuid?.() !== 0)('if port 53 is taken, DNS uses another port and says so', async () => {
@@ -128,22 +130,20 @@ test.skipIf(process.getuid?.() !== 0)('if port 53 is taken, DNS uses another por
 });
 
 test('DNS answers while the main thread stalls, and then reports how old its zone was', async () => {
-  const agent = fork(new URL('stalling-agent.ts', import.meta.url));
+  const agent = fork(new URL('stalling-agent.ts', import.meta.url), {
+    stdio: ['pipe', 'inherit', 'inherit', 'ipc'],
+  });
   const said = async () => (await once(agent, 'message'))[0];
   const port = await said();
   await expect.poll(() => rcode(port)).toBe('NOERROR');
-  const stallMs = 2_000;
-  let isOver = false;
-  const numbers = said().finally(() => {
-    isOver = true;
-  });
-  agent.send(stallMs);
+  agent.send('stall');
+  await said();
   let answered = 0;
-  const endMs = performance.now() + stallMs / 4;
+  const endMs = performance.now() + 1_100;
   for (; performance.now() < endMs; answered++) expect((await askUdp(port, WEB)).rcode).toBe('NOERROR');
-  expect(isOver).toBe(false);
-  expect(await numbers).toMatchObject({ questions: { forward: 0, drop: 0 } });
-  const { staleSeconds, questions } = await numbers;
+  agent.stdin!.end('x');
+  const { staleSeconds, questions } = await said();
+  expect(questions).toMatchObject({ forward: 0, drop: 0 });
   expect(questions.reply).toBeGreaterThanOrEqual(answered);
   expect(staleSeconds).toBeGreaterThan(1);
   agent.kill();

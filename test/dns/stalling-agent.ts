@@ -1,7 +1,8 @@
 /**
- * Runs DNS in a process whose main thread stalls for as long as it is asked to, and then reports what DNS
- * counted.
+ * Runs DNS in a process whose main thread stalls from a message until a byte on its input, and then reports
+ * what DNS counted.
  */
+import { readSync } from 'node:fs';
 import { startDns } from '../../agent/drivers/dns/server.ts';
 import { DOMAIN, hosts, services } from '../unit/naming/mesh.ts';
 
@@ -19,9 +20,9 @@ const dns = await startDns({
 });
 dns.update({ serial: 7, services: services.map((one) => [one.id, one]), hosts });
 
-process.on('message', (stallMs: number) => {
-  const end = performance.now() + stallMs;
-  while (performance.now() < end);
+process.on('message', () => {
+  process.send?.('stalling');
+  readSync(0, Buffer.alloc(1));
   process.send?.(dns.numbers());
 });
 process.on('disconnect', () => process.exit());

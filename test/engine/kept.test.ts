@@ -26,7 +26,7 @@ it.each(KINDS.filter(({ without }) => !without))('$kind engine', async ({ kind, 
     const from = seen.mark();
     start(over);
     await seen.until('start', started('app.1'), { from });
-    await expect.poll(lines, { timeout: 20_000 }).toEqual(log);
+    await expect.poll(lines).toEqual(log);
     await bed.signal('app.1', signal);
     return (await seen.until('end', changed('app.1', { state: 'exited', exitCode: 0 }), { from })).container;
   }

@@ -275,13 +275,13 @@ test('an engine that answers only on old connections is ending, and one that is 
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const connection = connectDocker({ url: 'here', host: '127.0.0.1', port });
-  await connection.call('answer', 5_000, { path: '/_ping' });
+  await connection.call('answer', 60_000, { path: '/_ping' });
   await assertEngineAnswers(connection, ENGINE_TIMING);
   isSlow = true;
   await assertEngineAnswers(connection, ENGINE_TIMING);
   isSlow = false;
   // The slow calls are over, so a connection is free.
-  await connection.call('answer', 5_000, { path: '/_ping' });
+  await connection.call('answer', 60_000, { path: '/_ping' });
   old = new Set(sockets);
   await expect(assertEngineAnswers(connection, ENGINE_TIMING)).rejects.toThrow(/accepts no new connections/);
   connection.close();
@@ -344,7 +344,7 @@ test("calls name a version of the API: the engine's own, or the newest tested on
   const ask = async (): Promise<string | undefined> => {
     const connection = connectDocker({ url: 'here', host: '127.0.0.1', port });
     await connection
-      .call('return its system info', 5_000, { path: '/info' })
+      .call('return its system info', 60_000, { path: '/info' })
       .finally(() => connection.close());
     return asked.at(-1)?.split('?')[0];
   };

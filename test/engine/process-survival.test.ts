@@ -71,8 +71,11 @@ const stateOf = (name: string) => JSON.parse(readFileSync(join(dir, name, 'state
 
 /** True if the process runs. One that has ended but was not collected yet does not. */
 const isAlive = (pid: number): boolean => {
-  const file = `/proc/${pid}/cmdline`;
-  return existsSync(file) && readFileSync(file, 'utf8') !== '';
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== '';
+  } catch {
+    return false;
+  }
 };
 
 test('an orphan runs on, is adopted with its output, and reports its exit code', async () => {

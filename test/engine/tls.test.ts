@@ -46,15 +46,15 @@ it('is reached with the certificates of DOCKER_CERT_PATH, and no password stands
   const target = targetWith({ DOCKER_CERT_PATH: folder });
   const connection = connectDocker(target);
   const body = dockerodeOptions({ Env: ['PASSWORD=secret'] }, { name: 'web', platform: undefined });
-  expect(await connection.call('create', 10_000, (docker) => docker.createContainer(body))).toMatchObject({
+  expect(await connection.call('create', 60_000, (docker) => docker.createContainer(body))).toMatchObject({
     id: 'abc',
   });
   await expect(
-    connection.call('show', 10_000, (docker) => docker.getImage('moved').inspect()),
+    connection.call('show', 60_000, (docker) => docker.getImage('moved').inspect()),
   ).rejects.toThrow();
   expect(asked).toEqual(['/_ping', '/v1.44/containers/create?name=web', '/v1.44/images/moved/json']);
   connection.close();
-  const { socket, version } = await dialDocker(target)(AbortSignal.timeout(10_000));
+  const { socket, version } = await dialDocker(target)(AbortSignal.timeout(60_000));
   expect(version).toBe(44);
   socket.destroy();
 });

@@ -2,7 +2,7 @@
  * Copies of a Docker volume under writes: consistent, and its container goes on whatever happens to the copy.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -33,7 +33,8 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
   const start = async (): Promise<void> => {
     const options = {
       HostConfig: { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] },
-      Healthcheck: { Test: ['CMD', 'true'], Interval: 1e9, Timeout: 1e9, Retries: 1 },
+      // No check is due during the tests, so only a pause changes the health that Docker reports.
+      Healthcheck: { Test: ['CMD', 'true'], Interval: 3.6e12, Retries: 1 },
     };
     const from = seen.mark();
     const container = plan('db.1', WRITER, { volumes: [{ name: 'data', mayCreate: true }], options });
@@ -50,7 +51,7 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
   };
 
   const isPaused = async (wanted: boolean): Promise<void> =>
-    expect.poll(async () => (await state()).Paused, { timeout: 10_000 }).toBe(wanted);
+    expect.poll(async () => (await state()).Paused).toBe(wanted);
 
   beforeAll(async () => {
     bed = await dockerBed();
@@ -82,7 +83,7 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
   });
 
   it.each([
-    ['its caller is gone', 60_000],
+    ['its caller is gone', 600_000],
     ['nobody reads it', 300],
   ])('lets its container go on when %s', async (_why, timeoutMs) => {
     // More than the pipes hold, so that the copy cannot end unread.
@@ -120,9 +121,11 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
     expect(await piecesOf(session)).toEqual([]);
     expect(await session.exitCode()).toBe(0);
     expect(await state()).toMatchObject({ Running: false, ExitCode: 0 });
-    await expect.poll(() => JSON.stringify(seen.events), { timeout: 10_000 }).toContain('"isHalted":true');
-    const input = Buffer.concat(saved);
-    const rows = execFileSync('tar', ['-xOf', '-', './rows'], { input, maxBuffer: 2 ** 30 });
+    await expect.poll(() => JSON.stringify(seen.events)).toContain('"isHalted":true');
+    // tar exits before it has read the trailer, which would break a pipe.
+    const archive = join(dir, 'saved.tar');
+    writeFileSync(archive, Buffer.concat(saved));
+    const rows = execFileSync('tar', ['-xOf', archive, './rows'], { maxBuffer: 2 ** 30 });
     expect(readFileSync(join(await engine.volumeFolder('data'), 'rows')).equals(rows)).toBe(true);
     await expect(writeVolume(writer, 'data', false)).rejects.toThrow(
       /another volume data.*shoal volume backup data/,

@@ -2,7 +2,7 @@
  * Volumes of both engines: created once, kept with their content, and never replaced by an empty one
  * (rule D2).
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Engine, VolumeInUse } from '../../agent/drivers/engine/engine.ts';
 import type { EngineEvent } from '../../protocol/base/engine.ts';
@@ -89,6 +89,9 @@ describe.skipIf(without)(`a Docker volume${without ? `: ${without}` : ''}`, () =
     expect(await start(engine, seen, true, 'echo kept > /data/row; sleep 1000')).toBeNull();
     const { Labels } = await bed.daemon.docker.getVolume('data').inspect();
     expect(Labels).toEqual({ [MESH_ID_LABEL]: MESH, [HOST_ID_LABEL]: HOST });
+    // The stop has no grace, so it could kill the shell before that has written.
+    const row = `${await engine.volumeFolder('data')}/row`;
+    await expect.poll(() => readFileSync(row, 'utf8')).toBe('kept\n');
     await stop(engine, seen);
     // `mayCreate` stays true for a volume that Docker Compose made.
     expect(await start(engine, seen, true, 'cat /data/row; sleep 1000')).toBeNull();

@@ -61,14 +61,16 @@ export const servicesAt = async (host: Host): Promise<ServiceInfo[]> =>
 
 /** Waits until every live host sees all live hosts, and only those, as alive. */
 export async function untilAllAlive(bed: Bed, deadlineMs = HEAL_MS): Promise<void> {
-  const names = live(bed).map((host) => host.name);
+  const names = live(bed)
+    .map((host) => host.name)
+    .toSorted();
   await untilSame(
     `${names} alive for each other`,
     bed,
     deadlineMs,
     async (host) => {
       const hosts = await hostsAt(host).catch(() => []);
-      return hosts.filter(({ state }) => state === 'alive').map(({ name }) => name);
+      return hosts.flatMap(({ state, name }) => (state === 'alive' ? name : [])).toSorted();
     },
     names,
   );

@@ -11,7 +11,17 @@ import { isConfirmedBy } from '../../protocol/gossip/bid-delay.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host, stallMain } from '../../sim/machine/host.ts';
-import { alive, command, heal, type Mesh, runFor, serviceSpec, split, stateOf } from '../../sim/mesh/mesh.ts';
+import {
+  alive,
+  command,
+  heal,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  split,
+  stateOf,
+} from '../../sim/mesh/mesh.ts';
 import { dial } from '../../sim/network/connections.ts';
 import { isOpenBothWays } from '../../sim/network/paths.ts';
 import { createCrowd } from '../../sim/run/overload.ts';
@@ -134,6 +144,21 @@ function deployOn(run: Run, host: Host, name: string): void {
   command(run.mesh, host, { command: 'deploy', stack: null, services, confirm: 'all' });
 }
 
+/** Two neighbours of a bidder lose their power while its bids are on their way, so nobody knows it yet. */
+function killRelays({ mesh, draw }: Run): void {
+  const isBidder = (host: Host): boolean =>
+    stateOf(host)
+      .local.work.values()
+      .some(({ phase }) => phase === 'delaying');
+  runUntilTrue(mesh, 10_000, () => alive(mesh).some(isBidder));
+  const { peers } = stateOf(alive(mesh).find(isBidder)!).gossip;
+  const relays = alive(mesh).filter(({ id }) => peers.has(id));
+  for (const relay of relays.slice(-2)) {
+    cutPower(relay);
+    runFor(mesh, draw(0, 200));
+  }
+}
+
 function play(seed: number, areOld: boolean): Run {
   rules.areOld = areOld;
   const random = createRandom(hash32(`bid waits ${seed}`));
@@ -173,10 +198,13 @@ function play(seed: number, areOld: boolean): Run {
   heal(mesh);
   deployOn(run, hosts[3]!, 'fourth');
   pass(run, 12_000);
+  deployOn(run, hosts[0]!, 'fifth');
+  killRelays(run);
+  pass(run, 12_000);
   return run;
 }
 
-describe('in meshes of 12 to 24 hosts with slow links, a lost host and a partition', () => {
+describe('in meshes of 12 to 24 hosts with slow links, a lost host, a partition and relays that die', () => {
   type Outcome = Pick<Run, 'longWaits' | 'secondStarts'>;
   const played = new Map<string, Outcome>();
   function outcomeOf(seed: number, areOld: boolean): Outcome {

@@ -77,9 +77,9 @@ type NotDrawn =
 /** A new command does not compile until it is in one of the two lists. */
 const DRAWN: Record<Exclude<keyof typeof COMMANDS, NotDrawn>, string[]> = {
   deploy: ['-d', '-d --prune'],
-  compose: ['up -d', 'stop', 'start'],
+  compose: ['up -d', 'stop', 'start', 'down'],
   rollback: ['-d s', '-d SERVICE'],
-  volume: ['use s_rows HOST', 'use /srv/files HOST', 'use slot1 HOST'],
+  volume: ['use s_rows HOST', 'use /srv/files HOST', 'use slot1 HOST', 'move s_rows --to HOST'],
   host: ['drain -d HOST', 'activate HOST'],
   stop: ['-d SERVICE'],
   start: ['-d s'],
@@ -175,7 +175,7 @@ it.each(SEEDS)('no file is hidden and no protection ends without consent, with s
     story.push(`the file has ${key}: ${JSON.stringify(edit[key])}`);
     const before = protections();
     const { code, needsConsent } = await give(line);
-    const namesLoss = code === 0 && line.split(' ')[1] === 'rm';
+    const namesLoss = code === 0 && ['rm', 'down'].includes(line.split(' ')[1]!);
     questions += Number(needsConsent);
     const isConfirmed = needsConsent && pick(random, [true, false, false]);
     if (isConfirmed) expect((await give(`${line} --yes`)).needsConsent).toBe(false);

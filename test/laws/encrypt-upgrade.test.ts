@@ -1,6 +1,6 @@
 /**
  * A mesh without a setting turns encryption on by itself, but never while a pair of hosts lacks a handshake,
- * and no pair that worked is cut off (rule X11). The oracle reads the plans that the kernels were given.
+ * and no pair that worked is cut off (rules X2, X11). The oracle reads the plans that the kernels were given.
  */
 
 import * as fc from 'fast-check';
@@ -9,7 +9,14 @@ import { isMeshEncryptionOn } from '../../protocol/network/overlay/encrypted.ts'
 import { renew } from '../../sim/faults/upgrade.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
-import { pairName, peerAt, problemsOf, type Tunnels, tunnelledMesh } from '../unit/mesh/network/tunnels.ts';
+import {
+  pairName,
+  peerAt,
+  problemsOf,
+  setEncryption,
+  type Tunnels,
+  tunnelledMesh,
+} from '../unit/mesh/network/tunnels.ts';
 import { draw, SEEDS } from './projects.ts';
 
 const NAMES = ['h1', 'h2', 'h3', 'h4'];
@@ -45,13 +52,11 @@ const isHeldUp = ({ mesh, blocked }: Tunnels): boolean =>
 const pairsOf = ({ mesh: { hosts } }: Tunnels): [Host, Host][] =>
   hosts.flatMap((from) => hosts.flatMap((to): [Host, Host][] => (from === to ? [] : [[from, to]])));
 
-/** Returns the check that must pass after every step. */
-function lawOf(tunnels: Tunnels): () => void {
+/** Returns a check for every step, which fails if a pair is cut off. */
+function connectionCheck(tunnels: Tunnels): () => void {
   const { mesh, hasSession } = tunnels;
   const workedAt = new Map<string, number>();
   return () => {
-    const isOn = mesh.hosts.some((host) => host.agent && isMeshEncryptionOn(stateOf(host)));
-    expect(isOn && isHeldUp(tunnels), 'has switched too early').toBe(false);
     for (const [from, to] of pairsOf(tunnels)) {
       const [way, back, name] = [peerAt(from, to), peerAt(to, from), `${from.name} to ${to.name}`];
       const arrives = way?.encryption?.sends ? hasSession(from, to) : back?.encryption?.takesPlain !== false;
@@ -61,11 +66,22 @@ function lawOf(tunnels: Tunnels): () => void {
   };
 }
 
+function expectAllEncrypted(tunnels: Tunnels): void {
+  for (const [from, to] of pairsOf(tunnels))
+    expect(peerAt(from, to)?.encryption).toMatchObject({ sends: true, takesPlain: false });
+  expect(tunnels.mesh.hosts.flatMap(problemsOf)).toEqual([]);
+}
+
 it.each(SEEDS)('a mesh switches once all pairs have made a handshake, with seed %i', async (seed) => {
   const { older, lacking, blocked: closed, last, faults } = await draw(story, seed);
   const tunnels = tunnelledMesh({ hosts: NAMES.length, seed, older }, lacking);
   const { mesh, blocked } = tunnels;
-  const law = lawOf(tunnels);
+  const expectConnections = connectionCheck(tunnels);
+  function law(): void {
+    const isOn = mesh.hosts.some((host) => host.agent && isMeshEncryptionOn(stateOf(host)));
+    expect(isOn && isHeldUp(tunnels), 'has switched too early').toBe(false);
+    expectConnections();
+  }
   const run = (ms: number) => tunnels.run(ms, law);
   for (const pair of closed) blocked.add(pair);
   const cures = {
@@ -101,7 +117,37 @@ it.each(SEEDS)('a mesh switches once all pairs have made a handshake, with seed 
     expect(problemsOf(other)).toContain(`unencrypted ${one.name}`);
   blocked.clear();
   run(20_000);
-  for (const [from, to] of pairsOf(tunnels))
-    expect(peerAt(from, to)?.encryption).toMatchObject({ sends: true, takesPlain: false });
-  expect(mesh.hosts.flatMap(problemsOf)).toEqual([]);
+  expectAllEncrypted(tunnels);
+});
+
+it.each(SEEDS)('`encrypt on` cuts no blocked pair off after power cuts, with seed %i', async (seed) => {
+  const { blocked: closed, faults } = await draw(story, seed);
+  const tunnels = tunnelledMesh({ hosts: NAMES.length, seed });
+  const { mesh, blocked } = tunnels;
+  const expectConnections = connectionCheck(tunnels);
+  const run = (ms: number) => tunnels.run(ms, expectConnections);
+  for (const pair of closed) blocked.add(pair);
+  run(5_000);
+  setEncryption(mesh, false);
+  // The command comes either before the first power cut, or while its host is down.
+  const isDuringCut = faults[0]!.host % 2 === 0;
+  if (!isDuringCut) setEncryption(mesh, true);
+  const victims = [NAMES.indexOf(closed[0]!.split(' ')[1]!), faults[1]!.host];
+  for (const [at, index] of victims.entries()) {
+    const host = mesh.hosts[index]!;
+    run(faults[at]!.afterMs);
+    cutPower(host);
+    delete host.net.plan;
+    run(20_000);
+    if (at === 0 && isDuringCut) setEncryption(mesh, true);
+    boot(host);
+    run(25_000);
+  }
+  for (const [one, other] of pairsOf(tunnels)) {
+    if (blocked.has(pairName(one, other))) expect(problemsOf(other)).toContain(`unencrypted ${one.name}`);
+    else expect(peerAt(one, other)?.encryption).toMatchObject({ sends: true, takesPlain: false });
+  }
+  blocked.clear();
+  run(20_000);
+  expectAllEncrypted(tunnels);
 });

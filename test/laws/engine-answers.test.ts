@@ -63,7 +63,7 @@ it.each(['none', 'process:', 'docker'])(
       const { events } = record(engine);
       await vi.waitFor(() => {
         for (const index of order.keys()) expect(JSON.stringify(events)).toContain(`early-${index}`);
-      }, 10_000);
+      }, 60_000);
     });
     await fc.assert(law, RUNS);
   },

@@ -1,14 +1,18 @@
 /** A service loses no variable merely because this checkout lacks it, and no other deploy needs consent. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { decodeFileInput } from '../../agent/features/inputs/file-input.ts';
 import type { DeployCommand } from '../../protocol/base/input.ts';
 import { command, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { load, type Options } from '../unit/compose/load-text.ts';
 import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
 
-type Checkout = Pick<Options, 'env' | 'beside'>;
+type Checkout = Pick<Options, 'env' | 'beside' | 'cwd'>;
 
 function oneStack() {
   const mesh = readyMesh(1, {
@@ -79,6 +83,91 @@ it('a deploy needs consent exactly if it lacks a variable that the running versi
   });
   await fc.assert(law, { numRuns: 60 });
 }, 120_000);
+
+/** `ci-1` and `ci-2` are two checkouts of one user. */
+const userOf = (name: string): string => name.replace(/-\d$/, '');
+
+/** Makes a folder `project` for each name. */
+function checkouts(file: string, kind: 'untracked' | 'tracked' | 'without git', names: string[]): string[] {
+  const root = mkdtempSync(join(tmpdir(), 'shoal-checkouts-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  return names.map((name) => {
+    const cwd = join(root, name, 'project');
+    mkdirSync(cwd, { recursive: true });
+    writeFileSync(join(cwd, file), '');
+    if (kind === 'without git') return cwd;
+    execFileSync('git', ['init', '-q'], { cwd });
+    execFileSync('git', ['config', 'user.email', `${userOf(name)}@example.test`], { cwd });
+    if (kind === 'tracked') execFileSync('git', ['add', file], { cwd });
+    return cwd;
+  });
+}
+
+it.each([
+  ['a.env', 'untracked'],
+  ['../a.env', 'untracked'],
+  ['a.env', 'tracked'],
+  ['a.env', 'without git'],
+] as const)(
+  "a line that leaves %s (%s) needs consent only if git does not share the file, and this is another's copy",
+  async (path, kind) => {
+    const names = ['ann', 'ci-1', 'ci-2'];
+    const folders = checkouts(path, kind, names);
+    const step = fc.record({
+      at: fc.constantFrom(...names.keys()),
+      line: fc.constantFrom('', '', 'KEY=', 'KEY=one', 'KEY=two'),
+      confirm: fc.constantFrom(undefined, undefined, 'all'),
+    });
+    const law = fc.property(fc.array(step, { minLength: 4, maxLength: 8 }), (steps) => {
+      const { deploy, specs } = oneStack();
+      let running = { user: '', line: '' };
+      for (const { at, line, confirm } of steps) {
+        const [cwd, user] = [folders[at], userOf(names[at]!)];
+        const before = specs();
+        const refusal = deploy(
+          web(`env_file: ${path}`),
+          { cwd, beside: { [path]: `A=1\n${line}` } },
+          { confirm },
+        );
+        const losesLine = /=./.test(running.line) && line === '';
+        const isLoss = losesLine && kind === 'untracked' && user !== running.user && !confirm;
+        expect(refusal).toEqual(isLoss ? expect.stringMatching(/^st_web .*KEY.*a\.env.*`KEY=`/) : null);
+        if (isLoss) expect(specs()).toEqual(before);
+        else running = { user, line };
+      }
+    });
+    await fc.assert(law, { numRuns: kind === 'untracked' ? 20 : 10 });
+  },
+  120_000,
+);
+
+it('a pipeline with a new folder for each run may drop a line of the file that it generates', () => {
+  const [first, second] = checkouts('a.env', 'untracked', ['ci-1', 'ci-2']);
+  const { deploy } = oneStack();
+  deploy(web('env_file: a.env'), { cwd: first, beside: { 'a.env': 'A=1\nKEY=one' } });
+  expect(deploy(web('env_file: a.env'), { cwd: second, beside: { 'a.env': 'A=2' } })).toBeNull();
+});
+
+it.each([
+  ['a.env', expect.stringContaining('would lose KEY')],
+  ['[{path: a.env, required: false}]', null],
+])("another's empty file gives its variables up only if it is optional: %s", (file, refusal) => {
+  const [ann, bob] = checkouts('a.env', 'untracked', ['ann', 'bob']);
+  const { deploy } = oneStack();
+  deploy(web(`env_file: ${file}`), { cwd: ann, beside: { 'a.env': 'KEY=one' } });
+  expect(deploy(web(`env_file: ${file}`), { cwd: bob, beside: { 'a.env': '' } })).toEqual(refusal);
+});
+
+it('another checkout may edit the compose file, and two people at one path have two copies', () => {
+  const [ann, bob] = checkouts('a.env', 'untracked', ['ann', 'bob']);
+  const { deploy } = oneStack();
+  const [whole, partial] = [{ 'a.env': 'A=1\nKEY=one' }, { 'a.env': 'A=1' }];
+  deploy(web('env_file: a.env, environment: {B: b}'), { cwd: ann, beside: whole });
+  expect(deploy(web('env_file: a.env'), { cwd: bob, beside: whole })).toBeNull();
+  execFileSync('git', ['config', 'user.email', 'other@example.test'], { cwd: bob });
+  expect(deploy(web('env_file: a.env'), { cwd: bob, beside: partial })).toContain('KEY');
+  expect(deploy(web('environment: {A: "1"}'), { cwd: ann, beside: partial })).toBeNull();
+});
 
 const SET = { env: { KEY: 'hush' } };
 const OPTIONAL = web('env_file: [{path: a.env, required: false}]');

@@ -12,6 +12,7 @@ const tag = fc.constantFrom(...TAGS);
 const member = fc.record<Member>({
   tag,
   hasData: fc.boolean(),
+  isGlobal: fc.boolean(),
   policy: fc.constantFrom(undefined, undefined, undefined, 'always', 'missing'),
 });
 const step = fc.record({
@@ -60,6 +61,49 @@ it('a deploy changes the image of a service with data only if somebody has asked
         const isStill = hasData && policy !== 'always' && registry.isCurrent(tag, chosen[at]);
         if (isStill) expect([chosen[at], before[at]]).toContain(now);
         if (isLookedUp(given, tag)) pulled.delete(at);
+      }
+    }
+  });
+  await fc.assert(law, { numRuns: 40 });
+}, 120_000);
+
+it('that also holds for the data of a removed stack, for as long as the data exists', async () => {
+  const round = fc.record({
+    pushed: fc.subarray(TAGS, { minLength: 1 }),
+    pulls: fc.constantFrom('never', 'never', 'before the removal', 'after the removal'),
+    deletesData: fc.constantFrom(false, false, false, true),
+    pull: fc.constantFrom(undefined, undefined, undefined, 'always' as const, 'missing' as const),
+  });
+  const members = fc.array(member, { minLength: 1, maxLength: 3 });
+  const law = fc.property(members, fc.array(round, { minLength: 1, maxLength: 2 }), (file, rounds) => {
+    const { registry, deploy, give, pullImages, deleteVolumes, digests } = tagsMesh(file);
+    for (const { pushed, pulls, deletesData, pull } of rounds) {
+      const before = digests();
+      for (const one of pushed) registry.push(one);
+      if (pulls === 'before the removal') pullImages();
+      give({ command: 'removeStack', stack: 'shop' });
+      if (pulls === 'after the removal') pullImages();
+      if (deletesData) deleteVolumes();
+      const isPulled = (tag: Tag) =>
+        pulls === 'before the removal' ? isLookedUp(file, tag) : pulls !== 'never';
+      const newest = file.map(({ tag }) => registry.digestOf(tag));
+      const chosen = file.map(({ tag }, at) => (deletesData || isPulled(tag) ? newest[at] : before[at]));
+      const given = file.map((one) => ({ ...one, policy: pull ?? one.policy }));
+      const isOpen = ({ tag, hasData, policy }: Member, at: number) =>
+        hasData && !policy && tag === PUBLIC && chosen[at] !== newest[at];
+      const keeps = ({ tag, policy }: Member) => policy === 'missing' || (!policy && tag === OFFICIAL);
+      const { failure } = deploy({ pull });
+      expect(failure?.kind).toBe(given.some(isOpen) ? 'moved-tag' : undefined);
+      if (failure) return;
+      for (const [at, one] of given.entries()) {
+        const peers = given.flatMap((peer, its) =>
+          peer.hasData && peer.tag === one.tag && keeps(peer) && chosen[its] !== newest[its]
+            ? [chosen[its]]
+            : [],
+        );
+        if (one.hasData) expect(digests()[at]).toBe(keeps(one) ? chosen[at] : newest[at]);
+        else
+          expect(peers.length > 0 && one.policy !== 'always' ? peers : [newest[at]]).toContain(digests()[at]);
       }
     }
   });

@@ -6,7 +6,8 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import { createRandom, type Random, randomBelow } from '../../protocol/base/random.ts';
-import { shortName } from '../../protocol/model/services/read.ts';
+import { type Service, shortName } from '../../protocol/model/services/read.ts';
+import { volumeSources } from '../../protocol/model/volumes/of-slot.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { hasPreviousSources, PREVIOUS } from '../previous.ts';
 import { Desk } from './routine/desk.ts';
@@ -26,6 +27,9 @@ const PROJECTS = projectsIn(OF_OTHERS ?? join(import.meta.dirname, '../../exampl
 }));
 const ALL_EDITS = Object.keys(EDITS) as Edit[];
 
+/** Guards object to these only where there is data, and many projects have none. */
+const EDITS_OF_DATA: Edit[] = ['moved tags', 'new volume'];
+
 /** The projects take the edits in turn, so that even a short run has all of them. */
 const editsOf = (project: number): Edit[] =>
   Array.from(
@@ -33,10 +37,13 @@ const editsOf = (project: number): Edit[] =>
     (_, at) => ALL_EDITS[(SEED + project * EDITS_PER_PROJECT + at) % ALL_EDITS.length]!,
   );
 
+const hasData = ({ spec }: Service): boolean => volumeSources(spec).length > 0;
+
 function applyEdit({ file, mesh, push }: Desk, edit: Edit, number: number, random: Random): string {
   const stored = [...stateOf(mesh.hosts[0]!).services.values()];
   const ofFile = stored.filter((one) => file.services[shortName(one)]);
-  const chosen = ofFile[randomBelow(random, ofFile.length)]!;
+  const pool = EDITS_OF_DATA.includes(edit) && ofFile.some(hasData) ? ofFile.filter(hasData) : ofFile;
+  const chosen = pool[randomBelow(random, pool.length)]!;
   const service = file.services[shortName(chosen)]!;
   EDITS[edit]({ file, service, spec: chosen.spec, specs: stored.map(({ spec }) => spec), number, push });
   return `${edit} (${chosen.name})`;
@@ -45,7 +52,8 @@ function applyEdit({ file, mesh, push }: Desk, edit: Edit, number: number, rando
 async function expectRoutine(desk: Desk, project: number): Promise<void> {
   const random = createRandom(SEED * 1_000 + project);
   const story: string[] = [];
-  for (const [number, edit] of editsOf(project).entries()) {
+  const ofData = [...stateOf(desk.mesh.hosts[0]!).services.values()].some(hasData) ? EDITS_OF_DATA : [];
+  for (const [number, edit] of [...new Set([...editsOf(project), ...ofData])].entries()) {
     story.push(applyEdit(desk, edit, number, random));
     const { code, out, err } = await desk.deploy();
     expect(code, `${story.join(', ')}: ${err}${out}`).toBe(0);

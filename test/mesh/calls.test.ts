@@ -12,7 +12,7 @@ import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
 import { type CallHandlerContext, serveCall } from '../../agent/serve/api/calls.ts';
 import { decode, encode } from '../../protocol/base/wire/codec.ts';
-import { closeAll, fullMesh, newRoot, startNode, type TestNode, until } from './nodes.ts';
+import { closeAll, newRoot, startNode, type TestNode, until } from './nodes.ts';
 
 afterEach(closeAll);
 
@@ -23,8 +23,9 @@ const EXEC_OPTIONS: ExecOptions = { command: ['cat'], env: [], tty: false, input
 async function pairOfCalls(): Promise<{ call: CallStream; served: CallStream; nodes: TestNode[] }> {
   const root = newRoot();
   const nodes = [await startNode(root), await startNode(root)];
-  fullMesh(nodes);
-  await until('the link', () => nodes[0]!.up.length === 1);
+  // Only one node dials: on a busy machine, a second connection would replace the first.
+  nodes[0]!.mesh.setLinks([nodes[1]!.target()]);
+  await until('the link', () => nodes[0]!.up.length > 0);
   const call = await nodes[0]!.mesh.call(nodes[1]!.host, new AbortController().signal);
   await until('the call', () => nodes[1]!.calls.length === 1);
   return { call, served: nodes[1]!.calls[0]!, nodes };

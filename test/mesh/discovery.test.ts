@@ -9,7 +9,7 @@ import {
 import { createSeedDialler } from '../../agent/drivers/mesh/seeds.ts';
 import { readAgentSettings } from '../../agent/startup/settings.ts';
 import type { SocketAddress } from '../../protocol/base/identity.ts';
-import { until } from './nodes.ts';
+import { happens, until } from './nodes.ts';
 
 const opened: DiscoverySocket[] = [];
 /** Agents of other tests may send announcements on this machine too. */
@@ -41,7 +41,8 @@ it('every agent on a network receives an announcement, also several on one machi
   expect(heard[1]?.[0]).toEqual(large);
 });
 
-it('most announcements of a flood are ignored', async () => {
+/** Floods a new listener, and returns what it hears. */
+async function floodListener(): Promise<Uint8Array[]> {
   const heard = listen('127.0.0.1');
   await until('it hears', () => {
     opened[0]?.say(mark);
@@ -51,6 +52,13 @@ it('most announcements of a flood are ignored', async () => {
   for (let i = 0; i < 3_000; i++) stranger.send(mark, DISCOVERY_MULTICAST_IP.port, '127.0.0.1');
   await new Promise((resolve) => stranger.send(mark, DISCOVERY_MULTICAST_IP.port, '127.0.0.1', resolve));
   stranger.close();
+  return heard;
+}
+
+it('most announcements of a flood are ignored', async () => {
+  let heard = await floodListener();
+  // The socket that was bound last gets the flood, and that may belong to an agent of another test.
+  if (!(await happens(() => heard.length >= 50, 5_000))) heard = await floodListener();
   await until('the flood is over', () => heard.length >= 50);
   expect(heard.length).toBeLessThan(500);
 });

@@ -58,7 +58,8 @@ describe('five neighbours', () => {
 
   test('get messages in order, large and small', async () => {
     const [a, b] = await startNodes(2);
-    fullMesh([a!, b!]);
+    // Only one node dials: a late second connection would replace the first, with the messages on it.
+    a!.mesh.setLinks([b!.target()]);
     const messages = Array.from({ length: 200 }, (_, i) => `${i} ${'x'.repeat(i % 20 === 0 ? 200_000 : i)}`);
     for (const text of messages) a!.mesh.send(b!.host, bytesOf(text));
     await until('all messages', () => b!.frames.length === messages.length);

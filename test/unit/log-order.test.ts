@@ -31,6 +31,26 @@ it('lines are in order of time, whichever log is quicker', async () => {
   expect(await textsOf(mergeLogs([]))).toEqual([]);
 });
 
+it('lines of the same time are in the order of their logs', async () => {
+  const names = Array.from({ length: 12 }, (_, at) => `log ${at}`);
+  const logs = names.map((name) => log(lineAt(1, name), lineAt(1, name)));
+  expect(await textsOf(mergeLogs(logs))).toEqual(names.flatMap((name) => [name, name]));
+});
+
+it('a line is not compared with those of all other logs', async () => {
+  let looks = 0;
+  const counted = (line: LogLine): LogLine =>
+    new Proxy(line, {
+      get(target, key) {
+        if (key === 'at') looks += 1;
+        return Reflect.get(target, key);
+      },
+    });
+  const logs = Array.from({ length: 500 }, (_, at) => log(counted(lineAt(at % 10))));
+  expect(await textsOf(mergeLogs(logs))).toHaveLength(logs.length);
+  expect(looks).toBeLessThan(30 * logs.length);
+});
+
 it('a silent log delays the others only for a moment', async () => {
   const { promise, resolve } = Promise.withResolvers<void>();
   async function* silent(): AsyncGenerator<LogLine> {

@@ -46,5 +46,5 @@ it('loses and repeats no byte', async () => {
     client.end('last');
     expect((await answer) === `${body}|${rest}last`).toBe(true);
   });
-  await fc.assert(law, { seed: 1, numRuns: 150, plugins: [fc.timeout(10_000)], endOnFailure: true });
+  await fc.assert(law, { seed: 1, numRuns: 150, plugins: [fc.timeout(60_000)], endOnFailure: true });
 });

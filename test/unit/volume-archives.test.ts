@@ -207,7 +207,7 @@ it('no deploy finds a volume that is arriving, no task starts on it, and the nex
     volumes: [{ name: 'new', mayCreate: false }],
   } as ContainerPlan;
   next.perform({ op: 'start', container });
-  await expect.poll(volumes, { timeout: 10_000 }).toEqual(['data']);
+  await expect.poll(volumes).toEqual(['data']);
   await expect.poll(() => events).toContainEqual(expect.objectContaining({ isBlocked: true }));
   expect([fs.readdirSync(inVolume()), noted]).toEqual([['old'], []]);
   await next.close();

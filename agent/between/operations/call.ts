@@ -78,7 +78,7 @@ export const remoteOperation =
     }
   };
 
-async function nextLine(stream: CallStream, { name }: CalledHost): Promise<string> {
+export async function nextLine(stream: CallStream, { name }: CalledHost): Promise<string> {
   const late = setTimeout(() => stream.abort('it stopped responding'), SILENCE_MS);
   try {
     const bytes = await stream.read();

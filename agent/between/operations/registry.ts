@@ -69,7 +69,7 @@ export function openOperationRegistry(log: Log): OperationRegistry {
     if (found) return found;
     throw new ApiError(
       'NOT_FOUND',
-      `no such operation: ${id}; an operation is known only to the agent that started it, and only until that agent restarts`,
+      `no such operation: ${id}; the agent that started it may be unreachable, or may have restarted`,
     );
   }
 

@@ -7,6 +7,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import type { ActionOutcome } from '../../../protocol/control/duties/duty.ts';
 import type { BackupAction, BackupResult } from '../../../protocol/control/duties/types/backup.ts';
+import { RELEASE_LEVEL, releaseLevelOf } from '../../../protocol/membership/verdict/level.ts';
 import { anonymousVolumeForBackup } from '../../../protocol/model/volumes/anonymous-restore.ts';
 import { volumeHostnames } from '../../../protocol/model/volumes/hostnames.ts';
 import {
@@ -24,9 +25,9 @@ import {
   stackPlansInMeshRepo,
 } from '../../../protocol/views/backups/plans.ts';
 import { repositoryTestStatus } from '../../../protocol/views/backups/repository-test.ts';
-import { backupStatus } from '../../../protocol/views/backups/status.ts';
-import { isLastBackupSuperseded } from '../../../protocol/views/backups/superseded.ts';
+import { isLastBackupSuperseded, whyHalfRestored } from '../../../protocol/views/backups/superseded.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { missingVolumeError } from '../../drivers/engine/missing-volume.ts';
 import { askBackupStep, missingRepoError, repoInitCommand } from './ask.ts';
 import { stackBackupContents } from './definition.ts';
 import { meshManifestContent } from './mesh-manifest.ts';
@@ -43,7 +44,7 @@ const orThrow = <T extends object>(found: T | string): T => {
 
 interface Try {
   member: BackupContext;
-  common: Pick<BackupStep, 'repository' | 'run' | 'isAwaited'>;
+  common: Pick<BackupStep, 'repository' | 'run' | 'isAwaited' | 'isBeforeRelease'>;
   signal: AbortSignal;
   /** the answers of the hosts to the step `open`: the start of the backup by each one's clock */
   opened: Map<HostId, Promise<number>>;
@@ -72,7 +73,7 @@ async function describe(member: BackupContext, { name, kind, settings }: BackupP
   if (kind === 'stack') return stackBackupContents(member, name);
   if (kind === 'volume') return { stack: null, images: [] };
   const mesh = orThrow(member.loop.read((state) => meshManifestContent(state, settings)));
-  return { stack: null, images: [], mesh, stacks: mesh.stacks };
+  return { stack: null, images: [], mesh };
 }
 
 /**
@@ -94,52 +95,61 @@ async function save(
       const text = `the backup of ${common.run.name} cannot read the standby of ${volumes.join(', ')}`;
       member.log('warn', text, { error: firstLineOf(error) });
     }
-  return askBackupStep(member, host, { ...common, volumes, commands, step: 'volumes' }, signal);
+  const request = { ...common, volumes, commands, step: 'volumes', skipsMissing: true } as const;
+  return askBackupStep(member, host, request, signal);
 }
 
 /**
- * Opens the repository on all hosts, and returns the host that is to finish the backup. A folder as the
- * repository lies on the host of the named volumes, whichever host has the duty.
+ * Opens the repository on all hosts, and returns the first one that has it, which is to finish the backup. A
+ * folder as the repository lies on the host of the named volumes, whichever host has the duty.
  */
 async function openAll(work: Try, parts: readonly BackupPart[]): Promise<HostId> {
-  const named = parts.filter(({ isAnonymous }) => !isAnonymous);
-  if (named[0]) await open(work, named[0].host);
+  const named = parts.filter(({ isAnonymous }) => !isAnonymous).map(({ host }) => host);
+  const hosts = [...named, ...parts.map(({ host }) => host)];
+  if (named[0]) await Promise.allSettled([open(work, named[0])]);
   const [answers] = await Promise.all([
-    Promise.allSettled(parts.map(({ host }) => open(work, host))),
+    Promise.allSettled(hosts.map((host) => open(work, host))),
     Promise.allSettled(parts.map(({ standby }) => standby && open(work, standby.host))),
-    ...named.map(({ host }) => open(work, host)),
   ]);
-  const first = named[0] ?? parts.find((_, at) => answers[at]?.status === 'fulfilled');
-  const host = first?.host ?? work.member.identity.host;
+  const opener = hosts.find((_, at) => answers[at]?.status === 'fulfilled');
+  const host = opener ?? named[0] ?? work.member.identity.host;
   await open(work, host);
   return host;
 }
 
-/** Saves all parts. One that has only anonymous volumes, which may be a cache, is absent if it fails. */
+/**
+ * Saves all parts that can be saved. `savers`: their hosts; `error`: the first failure of a part with named
+ * volumes.
+ */
 async function saveAll(work: Try, parts: readonly BackupPart[]) {
+  const saved: VolumeBackupResult[] = [];
   const failed: AbsentVolume[] = [];
-  async function savePart(part: BackupPart): Promise<VolumeBackupResult[]> {
-    try {
-      await open(work, part.host);
-      return [await save(work, part)];
-    } catch (error) {
-      if (!part.isAnonymous || work.signal.aborted) throw error;
-      for (const name of part.volumes)
-        failed.push(work.member.loop.read((state) => unsavedVolume(state, name, firstLineOf(error))));
-      return [];
+  const note = (name: string, why: string): void =>
+    void failed.push(work.member.loop.read((state) => unsavedVolume(state, name, why)));
+  const answers = await Promise.allSettled(
+    parts.map((part) => open(work, part.host).then(() => save(work, part))),
+  );
+  work.signal.throwIfAborted();
+  let error: unknown;
+  for (const [at, answer] of answers.entries()) {
+    const { volumes, isAnonymous } = parts[at]!;
+    if (answer.status === 'fulfilled') {
+      saved.push(answer.value);
+      for (const name of answer.value.missing ?? []) note(name, missingVolumeError(name));
+      continue;
     }
+    for (const name of volumes) note(name, firstLineOf(answer.reason));
+    if (!isAnonymous) error ??= answer.reason;
   }
-  return { saved: (await Promise.all(parts.map(savePart))).flat(), failed };
+  const savers = parts.filter((_, at) => answers[at]?.status === 'fulfilled').map(({ host }) => host);
+  return { saved, savers, failed, error };
 }
 
-/** The failure of a stack's last try may be that of a part with anonymous volumes. */
-function hasAbsentVolumes(state: State, plan: BackupPlan): boolean {
-  if (plan.kind !== 'mesh') return absentVolumes(state, plan).length > 0;
-  const mayLackAnonymous = (one: BackupPlan): boolean =>
-    backupStatus(state, one).error !== null &&
-    backupContents(state, one).volumes.some(({ unnamed }) => unnamed);
-  return stackPlansInMeshRepo(state).some((one) => hasAbsentVolumes(state, one) || mayLackAnonymous(one));
-}
+/** Lists the stacks to which the mesh's `keep` applies now. */
+const stacksWithAllVolumes = (state: State): string[] =>
+  stackPlansInMeshRepo(state)
+    .filter((plan) => absentVolumes(state, plan).length === 0)
+    .map(({ name }) => name);
 
 const factsOf = (state: State, volume: string) => ({
   hostnames: volumeHostnames(state, volume),
@@ -162,29 +172,35 @@ async function backUp(
   const isMissed = ({ unnamed }: AbsentVolume): boolean => release === undefined || !unnamed;
   const awaited = away.find(isMissed);
   if (awaited && (release !== undefined || parts.length === 0)) throw new Error(awaited.why);
-  const common = { repository, isAwaited, run: { name, kind: plan.kind, at, mesh: member.identity.mesh } };
+  const run = { name, kind: plan.kind, at, mesh: member.identity.mesh };
+  const common = { repository, isAwaited, run, isBeforeRelease: release === undefined ? undefined : true };
   const trialError = read((state) => repositoryTestStatus(state, plan).error);
   const work: Try = { member, common, signal, opened: new Map(), trialError };
   const first = await openAll(work, parts);
   const definition = await describe(member, plan);
-  const { saved, failed } = await saveAll(work, parts);
+  const { saved, savers, failed, error } = await saveAll(work, parts);
   const absent = [...away, ...failed];
   const missed = absent.find(isMissed);
-  if (missed && saved.length === 0) throw new Error(missed.why);
+  const finisher = savers.includes(first) ? first : (savers[0] ?? first);
+  // An earlier release would store a partial backup as a whole one, and let `keep` count it.
+  const isOlder = read((state) => releaseLevelOf(state, finisher)) < RELEASE_LEVEL;
+  if (missed && (release !== undefined || saved.length === 0 || isOlder))
+    throw error ?? new Error(missed.why);
   const volumes = saved
     .flatMap((part) => part.volumes)
     .map((one) => ({ ...one, ...read((state) => factsOf(state, one.name)) }));
   // Deleting locks the repository, so the mesh's own backup deletes the old backups of all its stacks at
   // once.
   const deletes = isScheduled && (plan.kind === 'mesh' || !plan.isOfMesh);
-  // An earlier backup may be the last one that has an absent volume.
-  const isWhole = failed.length === 0 && !read((state) => hasAbsentVolumes(state, plan));
-  const keep = deletes && isWhole ? plan.settings.keep : undefined;
+  const keep = deletes ? plan.settings.keep : undefined;
+  const stacks = plan.kind === 'mesh' ? read(stacksWithAllVolumes) : undefined;
   const supersedes = read((state) => isLastBackupSuperseded(state, plan));
-  const isBeforeRelease = release === undefined ? undefined : true;
-  const contents = { ...definition, volumes, absent: absent.map((one) => one.name) };
-  const finish = { ...common, ...contents, step: 'finish', keep, supersedes, isBeforeRelease } as const;
-  const result = await askBackupStep(member, first, finish, signal);
+  const mixed = isAwaited ? null : read((state) => whyHalfRestored(state, plan));
+  if (mixed !== null) throw new Error(mixed);
+  const isOnlyHost = work.opened.size === 1;
+  const contents = { ...definition, stacks, volumes, absent: absent.map((one) => one.name) };
+  const finish = { ...common, ...contents, step: 'finish', keep, supersedes, isOnlyHost } as const;
+  const result = await askBackupStep(member, finisher, finish, signal);
   if (missed) throw new Error(`${missed.why}; the other volumes are saved`);
   const [gap] = release === undefined ? read((state) => backupContents(state, plan).gaps) : [];
   return {

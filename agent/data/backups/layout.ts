@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import type { DataRewind } from '../../../protocol/model/objects/types/data-returns.ts';
 import { type ResticContext, type ResticOptions, runRestic } from './restic.ts';
 
 export const BACKUP_MANIFEST_PATH = '/backup/manifest.json';
@@ -14,6 +15,8 @@ export const BACKUP_MANIFEST_TAG = 'manifest';
  * tag out of what `keep` counts (rule G15).
  */
 export const BEFORE_RELEASE_TAG = 'before-release';
+/** So has the manifest of a backup that lacks a volume. Earlier releases would take it for a whole one. */
+export const PARTIAL_TAG = 'partial';
 export const SUPERSEDES_TAG = 'supersedes';
 export const ANONYMOUS_VOLUMES_TAG = 'anonymous-volumes';
 
@@ -53,7 +56,7 @@ const manifest = z.object({
   /** the start, in Unix ms */
   at: z.number(),
   volumes: z.array(manifestVolumeShape),
-  /** the volumes that it lacks since their hosts were away; a restore takes them from earlier backups */
+  /** the volumes that their hosts could not save; a restore takes them from earlier backups */
   absent: z.array(z.string()).optional(),
   images: z.array(z.object({ ...saved, image: z.string() })),
   /** the definition of a stack; null otherwise */
@@ -83,6 +86,26 @@ const IMAGE_TAG = 'image=';
 /** A manifest has this tag for each snapshot of an image that it needs. */
 export const imageTag = (snapshot: string): string => IMAGE_TAG + snapshot;
 
+/** The file of the snapshot that a restore leaves. It has a tag for each volume in use (rule G12). */
+export const REWINDS_PATH = '/backup/rewinds';
+
+/** restic would split a tag at a comma. */
+const rewindsPrefix = (volume: string): string => `rewinds=${encodeURIComponent(volume)}:`;
+
+export const rewindsTag = (volume: string, all: readonly DataRewind[]): string =>
+  rewindsPrefix(volume) + all.map(({ since, at }) => `${since}-${at}`).join('/');
+
+/** Returns the rewinds that a later restore has saved. Undefined: no restore has left the volume in use. */
+export function savedRewindsOf({ restoreTags }: ResticSnapshot, volume: string): DataRewind[] | undefined {
+  const prefix = rewindsPrefix(volume);
+  const text = restoreTags?.find((tag) => tag.startsWith(prefix))?.slice(prefix.length);
+  if (text === undefined) return undefined;
+  return [...text.matchAll(/(\d+)-(\d+)/g)].map(([, since, at]) => ({
+    since: Number(since),
+    at: Number(at),
+  }));
+}
+
 export interface ResticSnapshot extends BackupRun {
   id: string;
   paths: string[];
@@ -92,10 +115,15 @@ export interface ResticSnapshot extends BackupRun {
   /** for a manifest: this backup supersedes the one before it, whose data an operator has rolled back */
   supersedes?: boolean | undefined;
   isBeforeRelease?: boolean | undefined;
+  isPartial?: boolean | undefined;
+  /** for a partial manifest: a checksum of the names of its absent volumes */
+  lacks?: string | undefined;
   /** for a manifest: the backup has anonymous volumes, and lacks none that was written by then */
   coversAnonymous?: boolean | undefined;
   /** for a manifest: the snapshots of its images; a stored backup may lack them */
   images?: string[] | undefined;
+  /** the tags of the last restore that has gone back since this backup began */
+  restoreTags?: string[] | undefined;
 }
 
 export const newestDataTime = ({ at, volumes }: Pick<BackupManifest, 'at' | 'volumes'>): number =>
@@ -110,15 +138,20 @@ const listed = z.array(
   }),
 );
 
-/** Returns the snapshots that shoal has made, the oldest backup first. Reading needs no right to write. */
+/**
+ * Returns the snapshots that shoal has made, the oldest backup first. Reading needs no right to write, unless
+ * it `locks` the repository.
+ */
 export async function listResticSnapshots(
   host: ResticContext,
   repository: ResticRepo,
   name?: string,
-  options?: ResticOptions,
+  { locks, ...options }: ResticOptions & { locks?: boolean } = {},
 ): Promise<ResticSnapshot[]> {
-  const args = ['snapshots', '--json', '--no-lock', ...(name === undefined ? [] : [`--host=${name}`])];
-  return listed
+  const args = ['snapshots', '--json'];
+  if (!locks) args.push('--no-lock');
+  if (name !== undefined) args.push(`--host=${name}`);
+  const all = listed
     .parse(JSON.parse(await runRestic(host, repository, args, options)))
     .flatMap(({ id, hostname, paths, tags }): ResticSnapshot | [] => {
       const tag = (key: string) => tags?.find((one) => one.startsWith(`${key}=`))?.slice(key.length + 1);
@@ -127,6 +160,7 @@ export async function listResticSnapshots(
         return [];
       const dataAt = /^\d{1,15}$/.test(tag('data') ?? '') ? Number(tag('data')) : undefined;
       const isBeforeRelease = tags?.includes(BEFORE_RELEASE_TAG) || undefined;
+      const isPartial = tags?.includes(PARTIAL_TAG) || undefined;
       return {
         id,
         paths,
@@ -135,14 +169,24 @@ export async function listResticSnapshots(
         at,
         dataAt,
         mesh,
-        isManifest: isBeforeRelease ?? tags?.includes(BACKUP_MANIFEST_TAG) === true,
+        isManifest: isBeforeRelease ?? isPartial ?? tags?.includes(BACKUP_MANIFEST_TAG) === true,
         isBeforeRelease,
+        isPartial,
+        lacks: tag('lacks'),
         coversAnonymous: tags?.includes(ANONYMOUS_VOLUMES_TAG) || undefined,
         supersedes: tags?.includes(SUPERSEDES_TAG),
         images: tags?.flatMap((one) => (one.startsWith(IMAGE_TAG) ? one.slice(IMAGE_TAG.length) : [])),
+        restoreTags: paths.includes(REWINDS_PATH) ? (tags ?? []) : undefined,
       };
     })
     .sort((a, b) => a.at - b.at);
+  const lastRestores = new Map<string, string[] | undefined>();
+  for (const one of all.toReversed()) {
+    const plan = `${one.mesh} ${one.kind} ${one.name}`;
+    one.restoreTags = lastRestores.get(plan) ?? one.restoreTags;
+    lastRestores.set(plan, one.restoreTags);
+  }
+  return all;
 }
 
 export async function readBackupManifest(

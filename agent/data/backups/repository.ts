@@ -3,12 +3,19 @@
  * backups.
  */
 
+import { hash } from 'node:crypto';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import { type BackupResult, toListedBackup } from '../../../protocol/control/duties/types/backup.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { maxFutureDatedBackups } from './ahead.ts';
-import { DAY_MS, exceptSupersededBackups, expiredPreReleaseBackups } from './displaced.ts';
+import {
+  DAY_MS,
+  exceptSupersededBackups,
+  expiredPreReleaseBackups,
+  repeatedPartialBackups,
+  withPartialBackups,
+} from './displaced.ts';
 import { RESTIC_EXIT_LOCKED, RESTIC_EXIT_NO_REPO, RESTIC_EXIT_PARTIAL, ResticFailed } from './failure.ts';
 import { saveImages } from './images.ts';
 import {
@@ -20,6 +27,7 @@ import {
   imageTag,
   listResticSnapshots,
   newestDataTime,
+  PARTIAL_TAG,
   type ResticSnapshot,
   SUPERSEDES_TAG,
 } from './layout.ts';
@@ -33,20 +41,44 @@ export interface OpenedRepository {
   at: number;
 }
 
+/** The snapshots that the step `open` has listed, by the name of the backup, with the start of its run. */
+const listedAtOpen = new WeakMap<BackupContext, Map<string, { at: number; found: ResticSnapshot[] }>>();
+
+/**
+ * Opens the repository by listing it, which saves the last step a run of restic. Returns false if it is
+ * locked. Other stale locks only hinder deleting, which a backup before a release never does.
+ */
+async function openByListing(
+  member: BackupContext,
+  { repository, run }: BackupStepOf<'open'>,
+  options: BackupStepOptions,
+): Promise<boolean> {
+  try {
+    const found = await listResticSnapshots(member, repository, run.name, { ...options, locks: true });
+    listedAtOpen.getOrInsertComputed(member, () => new Map()).set(run.name, { at: run.at, found });
+    return true;
+  } catch (error) {
+    if (error instanceof ResticFailed && error.code === RESTIC_EXIT_LOCKED) return false;
+    throw error;
+  }
+}
+
 /**
  * Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this
  * backup may run here.
  */
 export async function openRepository(
   member: BackupContext,
-  { repository, mayInit, isTrial }: BackupStepOf<'open'>,
+  request: BackupStepOf<'open'>,
   options: BackupStepOptions,
 ): Promise<OpenedRepository> {
+  const { repository, mayInit, isTrial, isBeforeRelease } = request;
   const at = Date.now();
   // The lock of a restic that an earlier agent has left running would count as stale.
   await stopRestic(member, options.owner);
   try {
-    await runRestic(member, repository, ['unlock'], options);
+    const isOpen = isBeforeRelease && (await openByListing(member, request, options));
+    if (!isOpen) await runRestic(member, repository, ['unlock'], options);
   } catch (error) {
     if (!(error instanceof ResticFailed) || error.code !== RESTIC_EXIT_NO_REPO) throw error;
     if (!mayInit) return { hasRepository: false, at };
@@ -82,12 +114,16 @@ const listFor = (
   options: BackupStepOptions,
 ) => listResticSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
 
-export async function finishBackup(
+/** Lists the earlier backups. Throws if another host has saved its volumes elsewhere (rule G3). */
+async function listChecked(
   member: BackupContext,
   request: BackupStepOf<'finish'>,
   options: BackupStepOptions,
-): Promise<Omit<BackupResult, 'pauseMs'>> {
-  const { repository, run, volumes, stack, mesh, supersedes, isBeforeRelease } = request;
+): Promise<ResticSnapshot[]> {
+  const { repository, run, volumes, isOnlyHost } = request;
+  const listed = listedAtOpen.get(member)?.get(run.name);
+  listedAtOpen.get(member)?.delete(run.name);
+  if (isOnlyHost && listed?.at === run.at) return listed.found;
   const found = await listFor(member, request, options);
   const absent = volumes.find(({ snapshot }) => !found.some(({ id }) => id === snapshot));
   if (absent) {
@@ -97,6 +133,16 @@ export async function finishBackup(
       `${absent.host} has saved ${absent.name} to a different repository than the one this host uses${advice}`,
     );
   }
+  return found;
+}
+
+export async function finishBackup(
+  member: BackupContext,
+  request: BackupStepOf<'finish'>,
+  options: BackupStepOptions,
+): Promise<Omit<BackupResult, 'pauseMs'>> {
+  const { run, volumes, stack, mesh, supersedes, isBeforeRelease } = request;
+  const found = await listChecked(member, request, options);
   const { images, bytes, addedBytes } = await saveImages(member, request, found, options);
   const archives = [...new Set(images.map(({ snapshot }) => snapshot))];
   const manifest: BackupManifest = {
@@ -112,13 +158,24 @@ export async function finishBackup(
   };
   const files = { [BACKUP_MANIFEST_PATH]: JSON.stringify(manifest) };
   const dataAt = newestDataTime(manifest);
-  const kind = isBeforeRelease ? BEFORE_RELEASE_TAG : BACKUP_MANIFEST_TAG;
+  const isPartial = !isBeforeRelease && Boolean(request.absent?.length);
+  const usualKind = isPartial ? PARTIAL_TAG : BACKUP_MANIFEST_TAG;
+  const kind = isBeforeRelease ? BEFORE_RELEASE_TAG : usualKind;
   const tags = [kind, `data=${dataAt}`, ...archives.map(imageTag), ...(supersedes ? [SUPERSEDES_TAG] : [])];
   const coversAnonymous = (volumes.some((one) => one.anonymous) && !request.absent?.length) || undefined;
   if (coversAnonymous) tags.push(ANONYMOUS_VOLUMES_TAG);
+  if (isPartial) tags.push(`lacks=${hash('sha256', request.absent!.toSorted().join()).slice(0, 16)}`);
   const args = [...tags.map((tag) => `--tag=${tag}`), BACKUP_MANIFEST_PATH];
   const last = await createResticSnapshot(member, request, args, { ...options, files });
-  const made = { ...run, id: last.snapshot, dataAt, supersedes, isBeforeRelease, images: archives };
+  const made = {
+    ...run,
+    id: last.snapshot,
+    dataAt,
+    supersedes,
+    isBeforeRelease,
+    isPartial,
+    images: archives,
+  };
   const all = [...found, { ...made, coversAnonymous, paths: [BACKUP_MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
   const ofStacks = all.filter(({ id, name, isManifest }) => isManifest && name !== run.name && gone.has(id));
@@ -184,7 +241,8 @@ async function deleteOld(
         await restic('forget', '--json', '--dry-run', '--no-lock', ...filter, ...rules),
       );
       const chosen = groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id);
-      const old = exceptSupersededBackups(all, [...chosen, ...expiredPreReleaseBackups(own, run.at)]);
+      const expired = exceptSupersededBackups(all, [...chosen, ...expiredPreReleaseBackups(own, run.at)]);
+      const old = withPartialBackups(all, expired).union(new Set(repeatedPartialBackups(all, run.at)));
       // restic only chooses, and shoal deletes. After a clock was set back, restic would delete the new
       // backup.
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;

@@ -46,6 +46,7 @@ const common = {
   }),
   repository: resticRepoShape,
   isAwaited: z.boolean().optional(),
+  isBeforeRelease: z.boolean().optional(),
 };
 
 const volumes = z.array(z.string().refine(isVolumeName, 'this is not a valid volume name'));
@@ -58,6 +59,8 @@ export const backupStepShape = z.discriminatedUnion('step', [
     step: z.literal('volumes'),
     volumes,
     commands: z.array(z.object({ container: z.string(), before: command, after: command })),
+    /** the asker reads `missing` in the answer */
+    skipsMissing: z.boolean().optional(),
   }),
   z.object({
     ...common,
@@ -80,7 +83,8 @@ export const backupStepShape = z.discriminatedUnion('step', [
     mesh: z.unknown().optional(),
     keep: keepRulesShape.optional(),
     supersedes: z.boolean().optional(),
-    isBeforeRelease: z.boolean().optional(),
+    /** no other host has saved a volume of this backup */
+    isOnlyHost: z.boolean().optional(),
     /** the stacks to which `keep` applies too */
     stacks: z.array(z.string()).optional(),
   }),

@@ -68,6 +68,8 @@ export interface VolumeBackupResult {
   volumes: BackupManifest['volumes'];
   pauseMs: number;
   addedBytes: number;
+  /** the volumes that are gone from the host's disk */
+  missing?: string[];
 }
 
 /** The copy of a bind mount lies beside its folder, so it may lie in another bind mount. */

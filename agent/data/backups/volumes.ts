@@ -57,8 +57,22 @@ async function between<T>(
   }
 }
 
-/** A volume has one temporary copy, so its own backup and that of its stack take turns. */
+/** A volume that is gone from the disk does not keep the others from being saved. */
 export async function backUpVolumes(
+  member: BackupContext,
+  request: BackupStepOf<'volumes'>,
+  options: BackupStepOptions,
+): Promise<VolumeBackupResult> {
+  const folders = request.volumes.filter((name) => !isSingleFile(name));
+  const found = await member.engine.volumes(folders, false);
+  const missing = folders.filter((name) => found.every((one) => one.name !== name));
+  const volumes = request.volumes.filter((name) => !missing.includes(name));
+  if (!request.skipsMissing || volumes.length === 0) return copyAndSave(member, request, options);
+  return { ...(await copyAndSave(member, { ...request, volumes }, options)), missing };
+}
+
+/** A volume has one temporary copy, so its own backup and that of its stack take turns. */
+async function copyAndSave(
   member: BackupContext,
   request: BackupStepOf<'volumes'>,
   options: BackupStepOptions,

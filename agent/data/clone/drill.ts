@@ -22,10 +22,12 @@ import { hasJobMode } from '../../../protocol/model/services/parts.ts';
 import { drillPlans, drillStackName, stackCreatedAt } from '../../../protocol/views/clone/drills.ts';
 import { type ClonePlan, matchesNameInStack } from '../../../protocol/views/clone/plan.ts';
 import { nameInClone } from '../../../protocol/views/clone/spec.ts';
+import { answerFreshness } from '../../../protocol/views/queries/hosts.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { withTimeout } from '../../base/waiting.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
+import type { OperationRegistry } from '../../between/operations/registry.ts';
 import { submitCommand } from '../../loop/core.ts';
 import { untilRunning } from '../replace-compose/watch.ts';
 import { type CloneRun, findUnrecordedVolumes, makeClone, planCloneOrThrow } from './make.ts';
@@ -202,15 +204,22 @@ export async function runDrill(work: CloneRun, stack: string, given: DrillOption
 
 /** The duty tries again only if no result was stored. */
 export async function actOnDrill(
-  member: CloneStepContext,
+  member: CloneStepContext & { operations: OperationRegistry },
   { stack }: DrillAction,
   signal: AbortSignal,
 ): Promise<ActionOutcome<null>> {
   const resultId = () =>
     member.loop.read((state) => loadObjects(state, drillResultType).find(({ name }) => name === stack)?.id);
   const before = resultId();
-  const work = { member, caller: null, report: () => undefined, signal };
-  const error = await runDrill(work, stack, {}).then(() => null, firstLineOf);
+  const ended = Promise.withResolvers<DrillResult>();
+  async function run(report: CloneRun['report']) {
+    ended.resolve(runDrill({ member, caller: null, report, signal }, stack, {}));
+    return { data: await ended.promise, freshness: member.loop.read(answerFreshness) };
+  }
+  // It cannot be cancelled, since the duty would begin it again.
+  const about = { action: 'drill', name: stack } as const;
+  member.operations.begin({ title: `drill ${stack}`, about, isCancellable: false, run }, null);
+  const error = await ended.promise.then(() => null, firstLineOf);
   return error === null || resultId() !== before
     ? { ok: true, result: null }
     : { ok: false, error, retryAfterMs: 60_000 };

@@ -1,6 +1,6 @@
 /** A change that a restore makes, and the rule that decides whether it is needed. */
 import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
-import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
+import { domainRuleType, keptRulesType } from '../../../protocol/model/objects/types/access.ts';
 
 export interface RestoreChange extends Omit<StateRestoreItem, 'error' | 'waits'> {
   /** position in the backup's list of its type */
@@ -12,6 +12,13 @@ export function accessRuleDomain({ type, name }: RestoreChange): string | null {
   const [kind, domain = ''] = name.split(' ');
   return type === 'object' && kind === domainRuleType.type ? domain : null;
 }
+
+/**
+ * The kept rules of a backup come after its services. Those services are newer, and may have been made public
+ * since their earlier removal (rule E22).
+ */
+export const followsServices = ({ type, name }: RestoreChange): boolean =>
+  type === 'object' && name.startsWith(`${keptRulesType.type} `);
 
 export interface RestorePolicy {
   /** false for the backup of another mesh, whose stamps cannot be compared */

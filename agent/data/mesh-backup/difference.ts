@@ -7,6 +7,7 @@ import { portsOf } from '../../../protocol/model/services/parts.ts';
 import {
   type CurrentHost,
   findCurrentHost,
+  followsServices,
   type RestoreChange,
   type RestorePolicy,
   restoreAction,
@@ -43,7 +44,10 @@ export const planRestoreChanges = (
   const files = (stored.files ?? []).map((_, at) => planConfigOrSecretRestore(stored, at, held, policy));
   const networks = (stored.networks ?? []).map((_, at) => planNetworkRestore(stored, at, held));
   const objects = (stored.objects ?? []).map((_, at) => planObjectRestore(stored, at, held, policy));
-  return [...volumes, ...files, ...objects, ...networks, ...services, ...hosts];
+  const { early = [], late = [] } = Object.groupBy(objects, (one) =>
+    followsServices(one) ? 'late' : 'early',
+  );
+  return [...volumes, ...files, ...early, ...networks, ...services, ...late, ...hosts];
 };
 
 const serviceChange = (

@@ -3,10 +3,16 @@
  * name. Pure.
  */
 
+import type { HostInBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { HOST_SITE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import {
+  HOST_SITE_LABEL,
+  PUBLIC_ADDRESS_LABEL,
+  RUNS_PROXY_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
+import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { CurrentHost } from './change.ts';
+import { type CurrentHost, findCurrentHost } from './change.ts';
 import type { ParsedStateBackup } from './request.ts';
 
 const NAMES_HOST = /^(\s*node\.hostname\s*[=!]=\s*)(\S+)\s*$/;
@@ -83,6 +89,18 @@ export function dropForeignHostSettings(stored: ParsedStateBackup, mesh: string)
   const hosts = stored.hosts.flatMap((host) => {
     const { [PUBLIC_ADDRESS_LABEL]: _address, [HOST_SITE_LABEL]: _site, ...labels } = host.labels;
     return host.isPaused || Object.keys(labels).length > 0 ? { ...host, labels, availability: null } : [];
+  });
+  return { ...stored, hosts };
+}
+
+/** Before 0.9 a worker without the label ran a proxy, so a removal from then must not end one (rule E8). */
+export function keepProxyLabels(stored: ParsedStateBackup, held: readonly HostInBackup[]): ParsedStateBackup {
+  if (!isOlderVersion(stored.shoal, '0.9')) return stored;
+  const hosts = stored.hosts.map((host) => {
+    const { [RUNS_PROXY_LABEL]: saved, ...labels } = host.labels;
+    const id = findCurrentHost(held, host)?.id;
+    const now = held.find((one) => one.id === id)?.labels[RUNS_PROXY_LABEL];
+    return saved === null && now?.toLowerCase() === 'true' ? { ...host, labels } : host;
   });
   return { ...stored, hosts };
 }

@@ -12,7 +12,7 @@ import type { PlannedOperation } from '../../between/operations/registry.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
 import { applyRestore, type RestoreChangeResult } from './carry-out.ts';
 import { planRestoreChanges } from './difference.ts';
-import { dropForeignHostSettings, withRenamedHosts } from './renamed.ts';
+import { dropForeignHostSettings, keepProxyLabels, withRenamedHosts } from './renamed.ts';
 import { type ParsedStateBackup, parseStateRestore } from './request.ts';
 import { blockedServices } from './waiting.ts';
 
@@ -62,7 +62,8 @@ export function beginStateRestore(
       const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
       if (!force) refuseForeignBackup(backup, held);
       const present = (await routes.call('GET /hosts')).data.filter(({ state }) => state !== 'left');
-      const stored = dropForeignHostSettings(withRenamedHosts(backup, hosts, present), held.mesh);
+      const renamed = withRenamedHosts(backup, hosts, present);
+      const stored = keepProxyLabels(dropForeignHostSettings(renamed, held.mesh), held.hosts);
       const changes = planRestoreChanges(stored, held, present, {
         isSameMesh: stored.mesh === held.mesh,
         overwrite,

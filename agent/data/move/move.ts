@@ -190,7 +190,7 @@ async function handOver(
   try {
     over.signal.throwIfAborted();
     if (services && filled.length > 0) tell({ message: `stopping ${services}` });
-    for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop'));
+    for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop', true));
     const [stoppedAt, before] = [performance.now(), way.sent()];
     // Errors are ignored: without the spare mark, only a move back to this host would be refused.
     const named = filled.filter((name) => !isBindPath(name));

@@ -4,6 +4,7 @@
  */
 
 import type { ReplaceComposeResult } from '../../../protocol/base/contract/operations.ts';
+import type { DeployOptions } from '../../../protocol/base/contract/results.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';
 import { appendToError, type Operation } from '../../between/operations/operation.ts';
@@ -19,9 +20,12 @@ import { readComposeReplaceRequest } from './request.ts';
 
 export function beginReplaceCompose(
   member: ComposeReplaceContext,
-  { body, caller }: RouteRequest,
+  { body: given, caller }: RouteRequest,
+  shipment: DeployOptions,
 ): PlannedOperation<ApiAnswer<ReplaceComposeResult>> {
-  const { stack } = readComposeReplaceRequest(body).deploy;
+  const { stack } = readComposeReplaceRequest(given).deploy;
+  // Only the body reaches the project's host.
+  const body = { ...Object(given), ...shipment };
   refuseOnWorker(member);
   const run: Operation<ApiAnswer<ReplaceComposeResult>> = async (report) => {
     const { host, others } = await findComposeProject(member, stack);

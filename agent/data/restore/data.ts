@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import type { RestoreScope } from '../../../protocol/base/contract/backup.ts';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { cleanPath, isBindPath } from '../../../protocol/base/formats/folder.ts';
@@ -78,6 +79,7 @@ export async function planVolumeFills(
   specs: ServiceSpec[],
   volumes: readonly (BackedUpVolume & RestoreSource)[],
   labels?: readonly RestoredHostLabels[],
+  scope?: RestoreScope,
 ): Promise<RestoreDecision[]> {
   const names = volumes.map(({ name }) => name);
   const { heard, holders, readers } = await findHostsWithData(member, volumes, names);
@@ -86,7 +88,7 @@ export async function planVolumeFills(
   const lacks = await findUnmetRequirements(member, [...new Set(specs.flatMap(hostRequirementsOf))]);
   return orFail(
     member.loop.read((state) =>
-      planVolumeRestore(state, specs, volumes, { filled, heard, able, lacks }, labels),
+      planVolumeRestore(state, specs, volumes, { filled, heard, able, lacks }, labels, scope),
     ),
   );
 }

@@ -3,13 +3,10 @@
  * Pure.
  */
 
-import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import { isWildcardDomain } from '../../../protocol/base/formats/route.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
-import { decode } from '../../../protocol/base/wire/codec.ts';
-import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import { domainRuleType, publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
 import {
   accessRulesCovering,
@@ -19,27 +16,18 @@ import {
 } from '../../../protocol/network/domains/access/names.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { accessRuleDomain, type RestoreChange } from '../mesh-backup/change.ts';
-import type { ParsedStateBackup } from '../mesh-backup/request.ts';
+import { type BackupContents, objectsInBackup } from '../mesh-backup/private-routes.ts';
 
-type Contents = Pick<StateBackup | ParsedStateBackup, 'services' | 'objects'>;
+const accessRulesIn = (contents: BackupContents): DomainAccessRule[] =>
+  objectsInBackup(contents, domainRuleType).map(({ name, value }) => ({ ...value, domain: name, stamp: 0 }));
 
-function objectsIn<Value>({ objects = [] }: Contents, wanted: ObjectType<Value>) {
-  return objects.flatMap(({ type, name, content }) => {
-    if (type !== wanted.type || content === null) return [];
-    return { name, value: wanted.shape(decode(new Uint8Array(Buffer.from(content, 'base64'))), '') };
-  });
-}
-
-const accessRulesIn = (contents: Contents): DomainAccessRule[] =>
-  objectsIn(contents, domainRuleType).map(({ name, value }) => ({ ...value, domain: name, stamp: 0 }));
-
-const namesIn = (services: Contents['services']): string[] => [
+const namesIn = (services: BackupContents['services']): string[] => [
   ...new Set(services.flatMap(({ spec }) => nonRedirectRoutes(spec).map(({ name }) => name))),
 ];
 
-const namesOfOthers = (held: Contents, stack: string): string[] => [
+const namesOfOthers = (held: BackupContents, stack: string): string[] => [
   ...namesIn(held.services.filter(({ spec }) => spec.Labels?.[STACK_LABEL] !== stack)),
-  ...objectsIn(held, publishedConsoleType).map(({ value }) => value.domain),
+  ...objectsInBackup(held, publishedConsoleType).map(({ value }) => value.domain),
 ];
 
 /**
@@ -49,8 +37,8 @@ const namesOfOthers = (held: Contents, stack: string): string[] => [
 export function narrowWildcardRule(
   change: RestoreChange,
   stack: string,
-  stored: Contents,
-  held: Contents,
+  stored: BackupContents,
+  held: BackupContents,
 ): RestoreChange[] {
   const domain = accessRuleDomain(change);
   if (domain === null || change.action !== 'create' || !isWildcardDomain(domain)) return [change];

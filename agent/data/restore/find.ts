@@ -24,6 +24,7 @@ import {
   pathInRepository,
   type ResticSnapshot,
   readBackupManifest,
+  savedRewindsOf,
 } from '../backups/layout.ts';
 import type { RestoreSource } from './data.ts';
 import type { RestoreContext } from './write.ts';
@@ -55,6 +56,8 @@ export function refuseFutureBackups(all: readonly Pick<ResticSnapshot, 'at'>[], 
 interface Chosen {
   manifest: BackupManifest;
   notes: string[];
+  /** the volumes of the manifest whose data was given up */
+  superseded?: ManifestVolume[];
   /** the volumes that come from an earlier backup than the rest, with the start of that backup */
   earlier?: { name: string; at: number; wasAbsent?: boolean }[];
   /** the time of the oldest data that comes from an earlier backup */
@@ -87,20 +90,20 @@ async function readChosenBackup<One extends ResticSnapshot & { repository: Resti
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
     if (of !== undefined && volumes.length === 0 && (skipped || manifest.absent?.includes(of))) continue;
     if (skipped && of === undefined && lacksMountedVolume(member, manifest, skipped.manifest))
-      return { ...skipped, ...(await withEarlier(member, skipped, latestOf)), lackingAt: one.at };
+      return { ...skipped, ...(await withEarlier(skipped, latestOf)), lackingAt: one.at };
     if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs)
       continue;
-    // An operator who names another mesh's repository, or is still restoring from it, wants the newest data
-    // of that mesh.
+    // An operator who names another mesh's repository, or is still restoring from it, wants the data that
+    // this other mesh last used.
     const isHeld = member.loop.read((state) => whyBackupsPaused(state, one.repository.to)) !== null;
     const isForeign = (from !== undefined || isHeld) && one.mesh !== member.identity.mesh;
-    const good = volumes.filter((volume) => isForeign || !isSupersededBackup(member, volume));
-    const chosen = { ...one, manifest, notes: skipped ? [skippedNote(skipped)] : [] };
-    if (good.length === volumes.length) return chosen;
+    const superseded = volumes.filter((volume) => wasGivenUp(member, one, volume, isForeign));
+    const chosen = { ...one, manifest, superseded, notes: skipped ? [skippedNote(skipped)] : [] };
+    if (superseded.length === 0) return chosen;
     skipped ??= chosen;
     if (Number.isFinite(atMs)) break;
-    if (stillMounted(member, volumes).some((volume) => good.includes(volume)))
-      return { ...one, ...(await withEarlier(member, chosen, latestOf)) };
+    if (stillMounted(member, one, volumes).some((volume) => !superseded.includes(volume)))
+      return { ...one, ...(await withEarlier(chosen, latestOf)) };
   }
   return skipped ? { ...skipped, notes: [SUPERSEDED] } : null;
 }
@@ -143,12 +146,35 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
 export const isSupersededBackup = ({ loop }: RestoreContext, { name, takenAt }: ManifestVolume): boolean =>
   loop.read((state) => isDiscardedByRewind(dataRewindsOf(state, name), takenAt));
 
-/** Leaves out the volumes that only a rejected release had. For a removed stack, all volumes count. */
-function stillMounted({ loop }: RestoreContext, volumes: ManifestVolume[]): ManifestVolume[] {
+/** Judges by the rewinds that the backup's mesh has saved, and by those of this mesh unless `isForeign`. */
+function wasGivenUp(
+  { loop }: RestoreContext,
+  backup: ResticSnapshot,
+  { name, takenAt }: ManifestVolume,
+  isForeign: boolean,
+): boolean {
+  const own = isForeign ? [] : loop.read((state) => dataRewindsOf(state, name));
+  const saved = savedRewindsOf(backup, name) ?? [];
+  const unknown = saved.filter(({ at }) => own.every((one) => one.at !== at));
+  // This mesh knows all its own rewinds, unless it was restored from an older file.
+  const all = unknown.length === 0 ? own : [...unknown, ...own].sort((a, b) => a.at - b.at);
+  return isDiscardedByRewind(all, takenAt);
+}
+
+/**
+ * Leaves out the volumes that only a rejected release had. If the mesh lacks the stack, those of its last
+ * restore count, or else all.
+ */
+function stillMounted(
+  { loop }: RestoreContext,
+  backup: ResticSnapshot,
+  volumes: ManifestVolume[],
+): ManifestVolume[] {
   const mounted = loop.read((state) =>
     volumes.filter(({ name }) => servicesUsingVolume(state, name).length > 0),
   );
-  return mounted.length > 0 ? mounted : volumes;
+  const restored = volumes.filter(({ name }) => savedRewindsOf(backup, name));
+  return [mounted, restored].find(({ length }) => length > 0) ?? volumes;
 }
 
 /** True if the older backup lacks a volume of the newer one that a service mounts now. */
@@ -163,20 +189,19 @@ const lacksMountedVolume = (
 
 /** Replaces each superseded volume of a stack's backup with its own latest backup. */
 async function withEarlier(
-  member: RestoreContext,
-  { manifest, notes }: Chosen,
+  { manifest, notes, superseded = [] }: Chosen,
   latestOf: (volume: string) => Promise<Chosen | null>,
 ): Promise<Chosen> {
   const earlier: Chosen['earlier'] = [];
   for (const [index, volume] of manifest.volumes.entries()) {
-    if (!isSupersededBackup(member, volume)) continue;
+    if (!superseded.includes(volume)) continue;
     const { name } = volume;
-    const latest = (await latestOf(name))?.manifest;
-    const saved = latest?.volumes.find((one) => one.name === name && !isSupersededBackup(member, one));
+    const latest = await latestOf(name);
+    const saved = latest?.manifest.volumes.find((one) => one.name === name && !latest.superseded?.length);
     notes.push(`${name}: ${saved ? earlierNote(saved) : SUPERSEDED}`);
     if (!latest || !saved) continue;
     manifest.volumes[index] = saved;
-    earlier.push({ name, at: latest.at });
+    earlier.push({ name, at: latest.manifest.at });
   }
   return { manifest, notes, earlier };
 }

@@ -15,6 +15,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { newestFileVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { begunRestoreType } from '../../../protocol/model/objects/types/begun-restore.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
 import { isGlobal, isStopped, type Service } from '../../../protocol/model/services/read.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
@@ -24,6 +25,7 @@ import { until } from '../../base/waiting.ts';
 import { appendToError } from '../../between/operations/operation.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { submitCommand } from '../../loop/core.ts';
+import { restoreScopeOf } from '../mesh-backup/private-routes.ts';
 import { declaresVolume, writesVolume } from '../mesh-backup/volumes.ts';
 import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
 import { mapSavedSpecs, type SavedStack } from './definition.ts';
@@ -80,6 +82,12 @@ async function stop({ member, routes, report, cancelled }: RestoreRun, stack: st
   const { read } = member.loop;
   report({ step: `stopping ${stack}` });
   await routes.call('POST /stop', { body: { names: [`stack:${stack}`] } });
+  await submitCommand(member, {
+    command: 'putObject',
+    type: begunRestoreType.type,
+    name: stack,
+    value: true,
+  });
   const forMs = read((state) => stopAllowanceMs(state, stackServices(state, stack)));
   const hasEnded = () =>
     read((state) => !stackServices(state, stack).some((one) => isServiceStopping(state, one)));
@@ -101,10 +109,11 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
   const jobsNow = () => namesOf(read((state) => jobsOf(state, stack)).filter(({ spec }) => !isGlobal(spec)));
   const before = jobsNow();
   await submitCommand(member, { command: 'settleRestore', stack, jobs: [] });
-  await restoreRelease(
+  const release = await restoreRelease(
     work,
     mapSavedSpecs(definition, (spec) => withSpecLabels(spec, { [STOPPED_LABEL]: STOP_MODES.restored })),
     false,
+    added,
   );
   if (added.length > 0)
     await submitCommand(member, { command: 'removeServices', services: added, confirm: CONFIRM_ALL });
@@ -115,7 +124,7 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
     (job) =>
       `the job ${job} was not run again: if the restored data needs it, run \`${shoalCommand('update', '--force', job)}\``,
   );
-  return { notes, services: await start(work, namesOf(running)) };
+  return { notes: [...release.notes, ...notes], services: await start(work, namesOf(running)) };
 }
 
 /**
@@ -165,12 +174,12 @@ export async function revertStackToBackup(work: RestoreRun, backup: StackBackup,
   );
   const specs = definition.stored.services.map(({ spec }) => spec);
   refuseShared(work, definition);
-  const steps = await planRestoreSteps(work, specs, supplies);
-  const release = await restoreRelease(work, definition, true);
-  member.loop.read((state) => refuseFailingRelease(state, backup, release));
-  const items = [...(await restoreImages(work, backup)), ...release, ...removals];
-  if (dryRun) return { steps, items, notes: [], services: [] };
-  const commands = member.loop.read((state) => commandsToRepeat(state, release));
+  const steps = await planRestoreSteps(work, specs, supplies, restoreScopeOf(definition.stored, added));
+  const release = await restoreRelease(work, definition, true, added);
+  member.loop.read((state) => refuseFailingRelease(state, backup, release.items));
+  const items = [...(await restoreImages(work, backup)), ...release.items, ...removals];
+  if (dryRun) return { steps, items, notes: release.notes, services: [] };
+  const commands = member.loop.read((state) => commandsToRepeat(state, release.items));
   const filled: string[] = [];
   try {
     await stop(work, stack);

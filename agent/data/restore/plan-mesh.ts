@@ -7,8 +7,9 @@ import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { meshUserType } from '../../../protocol/model/objects/types/user.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { RestoreChange } from '../mesh-backup/change.ts';
+import { followsServices, type RestoreChange } from '../mesh-backup/change.ts';
 import { hostLabelChanges, planRestoreChanges } from '../mesh-backup/difference.ts';
+import { privateRoutesIn } from '../mesh-backup/private-routes.ts';
 import { dropForeignHostSettings, withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { backupFileShape, type ParsedStateBackup } from '../mesh-backup/request.ts';
 import { refuseForeignBackup } from '../mesh-backup/restore.ts';
@@ -124,10 +125,13 @@ export async function planMeshRestore(
   const present = await currentHosts(routes);
   const saved = wholeOf(found);
   const all = [...(found.whole ? [saved] : []), ...found.stacks.map(({ definition }) => definition.stored)];
-  const adapt = (stored: ParsedStateBackup) =>
-    dropForeignHostSettings(withRenamedHosts(stored, hosts, present, all), member.identity.mesh);
+  const privateRoutes = all.flatMap(privateRoutesIn);
+  const adapt = (stored: ParsedStateBackup) => ({
+    ...dropForeignHostSettings(withRenamedHosts(stored, hosts, present, all), member.identity.mesh),
+    privateRoutes,
+  });
   const whole = adapt(saved);
-  const stacks = found.stacks.map((one) => ({
+  const stacks: StackBackup[] = found.stacks.map((one) => ({
     ...one,
     definition: { ...one.definition, stored: adapt(one.definition.stored) },
   }));
@@ -155,10 +159,10 @@ export async function planMeshRestore(
       ? { host, set: hostLabelChanges(rest.hosts[at]!).set }
       : [],
   );
-  const steps = await planRestoreSteps(work, specs, supplies, labels);
+  const steps = await planRestoreSteps(work, specs, supplies, { privateRoutes }, labels);
   const made = changes.filter((change) => !isSkipped(change, rest));
-  const { settings = [], services = [] } = Object.groupBy(made, ({ type }) =>
-    type === 'service' || type === 'volume' ? 'services' : 'settings',
+  const { settings = [], services = [] } = Object.groupBy(made, (one) =>
+    one.type === 'service' || one.type === 'volume' || followsServices(one) ? 'services' : 'settings',
   );
   const skipped = changes
     .filter((change) => isSkipped(change, rest))

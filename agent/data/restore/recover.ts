@@ -51,6 +51,7 @@ export function beginRecovery(
   const { accepted } = validateBody(recoverBody, body ?? {});
   return {
     title: `recover ${stack}`,
+    about: { action: 'recovery', name: stack },
     isCancellable: true,
     shortfall: ({ data: { waiting } }) =>
       waiting.length === 0

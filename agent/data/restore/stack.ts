@@ -17,9 +17,10 @@ import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { validateBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseOnWorker } from '../../features/inputs/worker.ts';
-import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
+import type { ApiAnswer } from '../../loop/core.ts';
 import { newestDataTime } from '../backups/layout.ts';
 import { recordRestorePoint } from '../backups/mesh-settings.ts';
+import { restoreScopeOf } from '../mesh-backup/private-routes.ts';
 import { withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { firstMountedVolume, isBorrowedVolume } from '../mesh-backup/volumes.ts';
 import { backupChoiceShape, keptDataNote, lostJobWorkNotes } from './data.ts';
@@ -35,6 +36,7 @@ import {
   withoutPrunedServices,
 } from './definition.ts';
 import { findStackBackup, toIsoSecond } from './find.ts';
+import { renewBackups } from './given-up.ts';
 import { revertStackToBackup } from './overwrite.ts';
 import { withPresentProtection } from './protection.ts';
 import { stoppedForRehearsal } from './rehearsal.ts';
@@ -45,6 +47,7 @@ import {
   planRestoreSteps,
   type RestoreRun,
   restoredVolumeItem,
+  restoreGoesBack,
   restoreImages,
   restoreVolumes,
   type StackBackup,
@@ -122,7 +125,7 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   const { steps, items, notes, services } = await way(work, backup, supplies);
   if (!dryRun && (work.overwrite || !exists))
     await recordRestorePoint(member, `stack:${stack}`, Math.floor(manifest.at));
-  if (!dryRun) await submitCommand(member, { command: 'renewBackups', restored: namesOf(steps, 'fill') });
+  if (!dryRun) await renewBackups(member, namesOf(steps, 'fill'), restoreGoesBack(work), report);
   const isForeign = work.resume && stored.mesh !== member.identity.mesh;
   return {
     stack,
@@ -178,7 +181,7 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
   if (changes.some(({ type, action }) => type !== 'volume' && (action === 'create' || action === 'update')))
     orFail(member.loop.read(unfinishedUpgradeFailure));
   const specs = specsToCreate(definition.stored, changes);
-  const steps = await planRestoreSteps(work, specs, supplies);
+  const steps = await planRestoreSteps(work, specs, supplies, restoreScopeOf(definition.stored));
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
   const moments = steps.flatMap(({ action, saved }) => (action === 'fill' ? saved.takenAt : []));
   const notes = lostJobWorkNotes(
@@ -194,12 +197,13 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
   try {
     const images = await restoreImages(work, backup);
     const replaced = await restoreReleaseIfWaiting(work, whole);
+    notes.push(...(replaced?.notes ?? []));
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
     const added = present.filter(({ Name }) => definition.stored.services.every(({ name }) => name !== Name));
     const otherUsers = added.filter((spec) => firstMountedVolume(spec, filled));
     const { items, services } = await restoreSavedStack(routes, definition, dryRun, otherUsers);
-    return { steps, items: [...images, ...(replaced ?? items)], notes, services };
+    return { steps, items: [...images, ...(replaced?.items ?? items)], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;
     const at = backup.earlier?.some(({ wasAbsent }) => !wasAbsent) ? 'latest' : toIsoSecond(manifest.at);

@@ -1,5 +1,6 @@
 /** Plans and restores the volumes and images of one stack or of several. */
 
+import type { RestoreScope } from '../../../protocol/base/contract/backup.ts';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -90,10 +91,11 @@ export async function planRestoreSteps(
   work: RestoreRun,
   specs: ServiceSpec[],
   supplies: readonly VolumeBackup[],
+  scope: RestoreScope,
   labels?: readonly RestoredHostLabels[],
 ): Promise<VolumeRestoreStep[]> {
   const { member, overwrite, keepData, report } = work;
-  const plan = await planVolumeFills(member, specs, supplies, labels);
+  const plan = await planVolumeFills(member, specs, supplies, labels, scope);
   const undecided: ExistingFiles[] = [];
   const steps = plan.flatMap((refill, at): VolumeRestoreStep | [] => {
     const supply = supplies[at]!;
@@ -120,7 +122,7 @@ export async function planRestoreSteps(
   return steps;
 }
 
-const goesBack = ({ overwrite, atMs }: RestoreRun): boolean => overwrite || atMs !== undefined;
+export const restoreGoesBack = ({ overwrite, atMs }: RestoreRun): boolean => overwrite || atMs !== undefined;
 
 /**
  * Adds each volume to `filled` once it is whole. Returns the notes on the previous files, which it has
@@ -135,7 +137,7 @@ export async function restoreVolumes(
   const hosts = new Map<string, HostId>();
   const notes: string[] = [];
   const batch = Math.floor(Date.now());
-  const rejectsNothing = !goesBack(work);
+  const rejectsNothing = !restoreGoesBack(work);
   // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has
   // created them.
   for (const { action, name: volume, hostName, isShared } of steps)
@@ -240,7 +242,7 @@ export function restoredVolumeItem(
  * supersedes (rule G12).
  */
 function timeBefore(work: RestoreRun, volume: string): string {
-  if (!goesBack(work)) return 'latest';
+  if (!restoreGoesBack(work)) return 'latest';
   const restoredAt = work.dryRun ? 0 : work.member.loop.read((state) => lastRewindAt(state, volume));
   // The backup of the restored data may begin within the same second.
   return toIsoSecond((restoredAt || Date.now()) - 1_000);

@@ -15,7 +15,7 @@ import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { validateBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseOnWorker } from '../../features/inputs/worker.ts';
-import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
+import type { ApiAnswer } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
 import {
   backupChoiceShape,
@@ -29,6 +29,7 @@ import {
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, toIsoSecond } from './find.ts';
 import { type ExistingFiles, existingFilesError } from './found-files.ts';
+import { renewBackups } from './given-up.ts';
 import type { RestoreContext } from './write.ts';
 
 const restoreBody = backupChoiceShape.extend({
@@ -77,7 +78,7 @@ export function beginVolumeRestore(
         report,
         cancelled,
       );
-      await submitCommand(member, { command: 'renewBackups', restored: [volume] });
+      await renewBackups(member, [volume], !rejectsNothing, report);
       const former = refill.action === 'fill' ? refill.former : refill.action === 'keep' && refill.host;
       const notes = former && former !== host ? [formerCopyNote(member, volume, former)] : [];
       notes.push(

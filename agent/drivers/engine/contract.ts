@@ -203,7 +203,7 @@ export interface Engine {
    */
   volumeFolder(name: string, labels?: Record<string, string>, shape?: VolumeShape): Promise<string>;
   /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
-  freezeVolume(name: string, means?: FreezeMethod): Promise<VolumeFreeze>;
+  freezeVolume(name: string, means?: FreezeMethod, isForMove?: boolean): Promise<VolumeFreeze>;
   /**
    * Freezes the cgroups of the containers that write these volumes; they thaw soon after `limitMs` even if
    * the agent dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use

@@ -2,13 +2,13 @@
 
 import type { TaskTemplate } from '../../../protocol/base/contract/spec.ts';
 import { CREATE_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { replaceValues } from '../../../protocol/base/formats/values.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { unpackFolder } from '../../../protocol/model/files/folder.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { specKeyInWords } from '../../../protocol/model/services/changes.ts';
 import { parseCreateLabel } from '../../../protocol/model/services/options/created.ts';
-import { replaceValues } from '../../../protocol/model/services/values.ts';
 
 export interface NamedValue {
   /** what is shown instead */

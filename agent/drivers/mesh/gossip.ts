@@ -21,6 +21,13 @@ import {
 import { MAX_FRAME_BYTES } from './frame-stream.ts';
 import type { MeshLink } from './links.ts';
 
+// gossipsub documents this method with the option `asyncValidation`, but its type lacks it.
+declare module '@chainsafe/libp2p-gossipsub' {
+  interface GossipSub {
+    reportMessageValidationResult(msgId: string, from: string, result: TopicValidatorResult): void;
+  }
+}
+
 export const FLOOD_TOPIC = 'shoal/1';
 
 /** Largest flooded message. gossipsub's own envelope must fit into its limit too. */
@@ -86,7 +93,11 @@ export function startFlood(
   const { pubsub } = gossip;
   if (!pubsub) throw new Error('gossipsub was not built');
   pubsub.addEventListener('gossipsub:message', (event: CustomEvent<GossipsubMessage>) => {
-    onFlood(event.detail.propagationSource.toString(), event.detail.msg.data);
+    const { propagationSource, msgId, msg } = event.detail;
+    const from = propagationSource.toString();
+    // Relay once all sockets are read. gossipsub then skips each neighbour whose own copy was waiting there.
+    setImmediate(() => pubsub.reportMessageValidationResult(msgId, from, TopicValidatorResult.Accept));
+    onFlood(from, msg.data);
   });
   pubsub.topicValidators.set(FLOOD_TOPIC, (peer, { data }) =>
     isTaken(peer.toString(), data.length) ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore,
@@ -271,6 +282,8 @@ const OPTIONS: Parameters<typeof gossipsub>[0] = {
   globalSignaturePolicy: 'StrictNoSign',
   msgIdFn: (message) => digest(message.data),
   fastMsgIdFn: (message) => digest(message.data).toString('latin1'),
+  // `startFlood` says when a message is relayed.
+  asyncValidation: true,
   allowedTopics: [FLOOD_TOPIC],
   allowPublishToZeroTopicPeers: true,
   ignoreDuplicatePublishError: true,

@@ -2,7 +2,7 @@
 
 import type { Connection, Stream } from '@libp2p/interface';
 import { type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
-import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
+import type { HostId, MeshId, SocketAddress } from '../../../protocol/base/identity.ts';
 import { sameBytes } from '../../../protocol/base/wire/same.ts';
 import {
   decodeChain,
@@ -11,6 +11,7 @@ import {
   verifyChain,
 } from '../../../protocol/rows/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
+import { remoteAddress } from './address.ts';
 import { createCallStream } from './frame-stream.ts';
 import {
   type CheckPeerChain,
@@ -36,6 +37,8 @@ export interface AdmissionPolicy {
     chain: MeshCertificate[],
     admissions: readonly Uint8Array[],
     level: number,
+    /** the address that this host has dialled; absent: the peer has connected */
+    dialled?: SocketAddress,
   ): { refused: string } | { admission?: Uint8Array };
   /** the admissions that this host shows */
   readonly admissions: readonly Uint8Array[];
@@ -132,7 +135,8 @@ function judge(
     return { refused: 'it presented an invite instead of a certificate: join with the invite first' };
   if (!sameBytes(verdict.subject, publicKey)) return { refused: 'its certificate belongs to another key' };
   if (welcoming.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
-  const answer = welcoming.admitter?.admit(verdict.host, guest.chain, admissions, level) ?? {};
+  const dialled = guest.connection.direction === 'outbound' ? remoteAddress(guest.connection) : undefined;
+  const answer = welcoming.admitter?.admit(verdict.host, guest.chain, admissions, level, dialled) ?? {};
   return 'refused' in answer ? answer : { host: verdict.host, ...answer };
 }
 

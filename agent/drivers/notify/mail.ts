@@ -18,7 +18,7 @@ const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: cloud provid
  * others.
  */
 export async function sendAlertMail(
-  { url: address, to = [], from = '' }: AlertTarget,
+  { url: address, to = [], from = '', requiresTls = false }: AlertTarget,
   message: AlertMessage,
   signal: AbortSignal,
 ): Promise<string | null> {
@@ -40,7 +40,8 @@ export async function sendAlertMail(
     const connected = once(connection, secure ? 'secureConnect' : 'connect', { signal });
     if (!(await settledWithin(connected, CONNECT_MS))) throw new AlertRefused(NO_CONNECTION);
     await connected;
-    const security = { secure, secured: secure, ignoreTLS, requireTLS: !!auth && !ignoreTLS };
+    const isPrivate = !!auth || (requiresTls && !isOnThisMachine(connection));
+    const security = { secure, secured: secure, ignoreTLS, requireTLS: isPrivate && !ignoreTLS };
     // Relays refuse the default greeting of a host whose name has no dot.
     const name = from.split('@').at(-1);
     const sent = createTransport({
@@ -59,6 +60,9 @@ export async function sendAlertMail(
     connection.destroy();
   }
 }
+
+const isOnThisMachine = ({ remoteAddress = '', localAddress }: Socket): boolean =>
+  remoteAddress === localAddress || remoteAddress.startsWith('127.');
 
 const mailOf = (message: AlertMessage, from: string, to: string[]) => ({
   from: { name: 'shoal', address: from },

@@ -12,9 +12,12 @@ const KINDS: [place: RegExp, kind: AlertTargetKind][] = [
   [/^hc-ping\.com\//, 'watcher'],
 ];
 
-type Given = Omit<AlertTarget, 'kind'> & { kind?: AlertTargetKind | undefined };
+type Given = Omit<AlertTarget, 'kind' | 'requiresTls'> & { kind?: AlertTargetKind | undefined };
 
 const isMail = ({ protocol }: URL): boolean => protocol === 'smtp:' || protocol === 'smtps:';
+
+const saysNothingOfTls = ({ protocol, username, search }: URL): boolean =>
+  protocol === 'smtp:' && !username && !search;
 
 function kindOf(url: URL, { everyMs }: Given): AlertTargetKind {
   if (isMail(url)) return 'mail';
@@ -35,7 +38,8 @@ export function parseAlertTarget(given: Given): AlertTarget | { why: string } {
   if (kind === 'watcher') return { kind, url: url.href, everyMs: everyMs ?? WATCHER_MS };
   if (everyMs !== undefined)
     return { why: `--every applies only to --kind watcher, and this target is of kind ${kind}` };
-  return kind === 'mail' ? { kind, url: url.href, to: [...new Set(to)], from } : { kind, url: url.href };
+  if (kind !== 'mail') return { kind, url: url.href };
+  return { kind, url: url.href, to: [...new Set(to)], from, requiresTls: saysNothingOfTls(url) || undefined };
 }
 
 const ENCODE = 'in a user name or password write / ? # % and a space as %2F %3F %23 %25 %20';
@@ -70,8 +74,10 @@ function mailFault(url: URL, { to = [], from }: Given): string | null {
 }
 
 /** Returns warnings about a target: a loopback address, or no encryption. */
-export function alertTargetWarnings({ url: address }: AlertTarget): string[] {
+export function alertTargetWarnings({ url: address, requiresTls }: AlertTarget): string[] {
   const url = new URL(address);
+  if (saysNothingOfTls(url) && !requiresTls)
+    return ['this target of 0.8 falls back to plain text: to require STARTTLS, remove it and add it again'];
   const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
   const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');
   if (isLocal)

@@ -5,9 +5,11 @@ import type { KnownDomain } from '../../../protocol/base/contract/state.ts';
 import { RUNS_PROXY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
+import { hasProxy, isProxyTurnedOff } from '../../../protocol/membership/verdict/proxies.ts';
 import {
   displayedAddress,
+  hostArgument,
   hostName,
   hostState,
   knownHosts,
@@ -147,5 +149,9 @@ function whyNotServing(state: State, host: HostId): string | null {
   const [name, verdict] = [hostName(state, host), hostState(state, host)];
   if (verdict === 'failed' || verdict === 'left')
     return `${name} has ${verdict}: remove that record if the host is not coming back`;
-  return hasProxy(state, host) ? null : `${name} has the label ${RUNS_PROXY_LABEL}=false: remove that record`;
+  if (hasProxy(state, host)) return null;
+  if (isProxyTurnedOff(state, host))
+    return `${name} has the label ${RUNS_PROXY_LABEL}=false: remove that record`;
+  const allow = shoalCommand('host', 'label', hostArgument(state, host), `${RUNS_PROXY_LABEL}=true`);
+  return `${name} is a worker, and runs no proxy: remove that record, or give it the keys of all domains with \`${allow}\``;
 }

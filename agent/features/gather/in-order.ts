@@ -1,5 +1,6 @@
 /** Merges the lines of several logs in order of time. */
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
+import { placeInSorted } from '../../../protocol/base/sorted-list.ts';
 
 /** Timeout for a log's next line. After that the other logs go on, and this log's lines come out of order. */
 const TIMEOUT_MS = 2_000;
@@ -7,67 +8,66 @@ const LOOK_MS = 250;
 
 interface Reader {
   iterator: AsyncIterator<LogLine>;
-  head: LogLine | null;
-  /** when the wait for the next line began; null: the line has arrived, or the log has ended */
-  awaitedSince: number | null;
-  isOver: boolean;
+  /** orders lines of the same time by the order of their logs */
+  rank: string;
 }
+
+/** The next line of a log. One without a timestamp has the lowest key. */
+interface Head {
+  key: string;
+  line: LogLine;
+  reader: Reader;
+}
+
+const HEADS = { idOf: ({ key }: Head) => key };
 
 /** Yields the lines of all logs, and reads each no faster than the caller reads. The logs must not throw. */
 export async function* mergeLogs(logs: AsyncIterable<LogLine>[]): AsyncGenerator<LogLine> {
-  const readers = logs.map(
-    (log): Reader => ({
+  const digits = String(logs.length).length;
+  const open = new Set<Reader>(
+    logs.map((log, at) => ({
       iterator: log[Symbol.asyncIterator](),
-      head: null,
-      awaitedSince: null,
-      isOver: false,
-    }),
+      rank: String(at).padStart(digits, '0'),
+    })),
   );
+  /** sorted by key */
+  const heads: Head[] = [];
+  /** the logs that may still deliver an earlier line, each with the end of the wait for it */
+  const awaited = new Map<Reader, number>();
   let news = Promise.withResolvers<void>();
   const tell = (): void => {
     news.resolve();
     news = Promise.withResolvers();
   };
-  const timer = setInterval(tell, LOOK_MS);
+  async function readNext(reader: Reader): Promise<void> {
+    awaited.set(reader, performance.now() + TIMEOUT_MS);
+    const { done, value: line } = await reader.iterator.next();
+    awaited.delete(reader);
+    if (done) open.delete(reader);
+    else {
+      const key = `${line.at ?? ''} ${reader.rank}`;
+      heads.splice(placeInSorted(HEADS, heads, key), 0, { key, line, reader });
+    }
+    if (awaited.size === 0) tell();
+  }
+  const timer = setInterval(() => {
+    for (const [reader, until] of awaited) if (performance.now() >= until) awaited.delete(reader);
+    tell();
+  }, LOOK_MS);
   try {
-    for (;;) {
-      for (const reader of readers) if (isIdle(reader)) void readNext(reader).then(tell);
-      const first = firstOf(readers);
-      if (first?.head) {
-        yield first.head;
-        first.head = null;
-      } else if (readers.every(({ isOver }) => isOver)) return;
-      else await news.promise;
+    for (const reader of open) void readNext(reader);
+    while (open.size > 0) {
+      const first = awaited.size === 0 ? heads.shift() : undefined;
+      if (first) {
+        yield first.line;
+        void readNext(first.reader);
+      } else await news.promise;
     }
   } finally {
     clearInterval(timer);
-    for (const { iterator, isOver } of readers) if (!isOver) void iterator.return?.();
+    for (const { iterator } of open) void iterator.return?.();
   }
 }
-
-const isIdle = ({ head, awaitedSince, isOver }: Reader): boolean => !isOver && !head && awaitedSince === null;
-
-async function readNext(reader: Reader): Promise<void> {
-  reader.awaitedSince = performance.now();
-  const { done, value } = await reader.iterator.next();
-  reader.awaitedSince = null;
-  reader.isOver = done === true;
-  reader.head = done ? null : value;
-}
-
-/** Returns the reader with the earliest line. Null while another log may still deliver an earlier line. */
-function firstOf(readers: Reader[]): Reader | null {
-  const now = performance.now();
-  let first: Reader | null = null;
-  for (const reader of readers) {
-    if (reader.awaitedSince !== null && now - reader.awaitedSince < TIMEOUT_MS) return null;
-    if (reader.head && (first === null || isEarlier(reader.head, first.head))) first = reader;
-  }
-  return first;
-}
-
-/** Compares the timestamps of two lines. A line without a timestamp goes first. */
-const isEarlier = (line: LogLine, than: LogLine | null): boolean => (line.at ?? '') < (than?.at ?? '');
 
 /** Yields the last lines only. Lines of shoal itself pass at once. */
 export async function* lastLines(log: AsyncIterable<LogLine>, count: number): AsyncGenerator<LogLine> {

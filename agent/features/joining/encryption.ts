@@ -11,11 +11,11 @@ import {
 } from '../../../protocol/base/words/encryption.ts';
 import { reachabilityOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts';
-import { liveHosts, sortedNames } from '../../../protocol/membership/verdict/view.ts';
+import { isOnlyMember, liveHosts, sortedNames } from '../../../protocol/membership/verdict/view.ts';
 import { blockOfHost } from '../../../protocol/model/leases.ts';
 import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
 import { whyNoMemberEncrypts } from '../../../protocol/network/overlay/changeover.ts';
-import { isMeshEncryptionOn } from '../../../protocol/network/overlay/encrypted.ts';
+import { isMeshEncryptionOn, isMeshEncryptionPending } from '../../../protocol/network/overlay/encrypted.ts';
 import { wireGuardOf } from '../../../protocol/network/overlay/encryption.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { retry, until } from '../../base/waiting.ts';
@@ -31,6 +31,7 @@ const TUNNEL_MS = 20_000;
 export interface EncryptionContext extends Core {
   network: OverlayDriver | null;
   firewall: Pick<FirewallCheck, 'chainsFault'>;
+  closing: AbortSignal;
 }
 
 /** Returns why this host cannot encrypt, or null. */
@@ -48,8 +49,10 @@ export async function whyCannotJoinEncrypted(member: EncryptionContext): Promise
   let lack = await lackOf(member);
   if (lack === null) {
     // The first host has needed no WireGuard so far, and may have got it only a moment ago.
-    await until(() => loop.read(whyNoMemberEncrypts) === null, { everyMs: LOOK_MS, forMs: FIND_MS });
-    lack = loop.read(whyNoMemberEncrypts);
+    const ofMembers = () =>
+      loop.read((state) => (isMeshEncryptionOn(state) ? whyNoMemberEncrypts(state) : null));
+    await until(() => ofMembers() === null, { everyMs: LOOK_MS, forMs: FIND_MS });
+    lack = ofMembers();
   }
   return (
     lack &&
@@ -57,13 +60,10 @@ export async function whyCannotJoinEncrypted(member: EncryptionContext): Promise
   );
 }
 
+const SETTING = { type: encryptionType.type, name: ENCRYPTION_OBJECT_NAME };
+
 const setEncryption = (member: Core, isOn: boolean): Promise<unknown> =>
-  submitCommand(member, {
-    command: 'putObject',
-    type: encryptionType.type,
-    name: ENCRYPTION_OBJECT_NAME,
-    value: { isOn },
-  });
+  submitCommand(member, { command: 'putObject', ...SETTING, value: { isOn } });
 
 /**
  * Stores the setting of a new mesh before its network starts, so that containers get the right MTU from the
@@ -79,7 +79,25 @@ export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean
       hasSite ? `${SITES_NEED_ENCRYPTION_TEXT}, but ${lack}` : `--encrypt cannot be used, since ${lack}`,
     );
   if (isAsked === false) await setEncryption(member, false);
-  else if (member.loop.read(({ config }) => config.network)) await setEncryption(member, true);
+  else if (member.loop.read(({ config }) => config.network)) {
+    await setEncryption(member, true);
+    // The core refuses these changes for a mesh that needs encryption, or that cannot have it.
+    if (!isAsked) followFirstOverlay(member).catch(() => undefined);
+  }
+}
+
+/** Takes the default back while the first host's overlay network does not start, since no host could join. */
+async function followFirstOverlay(member: EncryptionContext): Promise<void> {
+  const { loop, closing } = member;
+  const waitFor = (holds: (state: State) => unknown) =>
+    until(() => loop.read(holds), { everyMs: LOOK_MS, signal: closing, ref: false });
+  if (!(await waitFor(({ network }) => network.up || network.failure))) return;
+  if (loop.read((state) => state.network.up || !isMeshEncryptionOn(state))) return;
+  await submitCommand(member, { command: 'removeObject', ...SETTING });
+  if (!(await waitFor((state) => state.network.up || !isMeshEncryptionPending(state)))) return;
+  // Several hosts switch by themselves once they have made their handshakes (rule X11).
+  if (loop.read((state) => isMeshEncryptionPending(state) && isOnlyMember(state)))
+    await setEncryption(member, true);
 }
 
 /**

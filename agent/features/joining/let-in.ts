@@ -5,7 +5,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { HostId } from '../../../protocol/base/identity.ts';
+import type { HostId, SocketAddress } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import {
   ADMISSION_BYTES,
@@ -13,7 +13,7 @@ import {
   signAdmission,
 } from '../../../protocol/control/invites/admission.ts';
 import {
-  canJudgeJoins,
+  canCheckInvite,
   INVITE_REFUSAL_PREFIX,
   whyNotAdmitted,
 } from '../../../protocol/control/invites/judge.ts';
@@ -48,11 +48,13 @@ function readAdmissions(dataDir: string, self: HostId): Buffer[] {
   }
 }
 
+/** `isNamed`: true if the address comes from an invite or a seed, and not from a stranger's announcement. */
 export function openAdmissionPolicy(
   dataDir: string,
   self: HostId,
   core: { read: Loop['read'] | null },
   log: Log,
+  isNamed: (dialled: SocketAddress) => boolean = () => false,
 ): AdmissionPolicy {
   const admissions = readAdmissions(dataDir, self);
   /** Two hosts may shake hands before the certificate of either is stored. */
@@ -60,7 +62,7 @@ export function openAdmissionPolicy(
 
   const admit = (
     state: State,
-    ...[host, chain, shown, level]: Parameters<AdmissionPolicy['admit']>
+    ...[host, chain, shown, level, dialled]: Parameters<AdmissionPolicy['admit']>
   ): ReturnType<AdmissionPolicy['admit']> => {
     const standing = membershipOfChain(state, chain);
     // A removed host is let in whatever its invite, or it would never learn of its removal. It gets no
@@ -76,12 +78,13 @@ export function openAdmissionPolicy(
     const evidence = {
       admissions: shown,
       level,
+      isNamed: dialled !== undefined && isNamed(dialled),
       admitted: [...admitted.values()].flatMap(({ uses }) => uses),
     };
     const refused = whyNotAdmitted(state, chain, Date.now(), evidence);
     if (refused !== null) return { refused };
     if (members.has(host)) return { admission: signAdmission(state, host) };
-    if (!canJudgeJoins(state)) return {};
+    if (!canCheckInvite(state, chain)) return {};
     admitted.set(host, {
       uses: inviteUsesIn(chain, state.crypto.hash),
       until: performance.now() + RESERVED_MS,

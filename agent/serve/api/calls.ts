@@ -24,6 +24,12 @@ import { refuseCall } from '../../between/calls/opening.ts';
 import { restartTaskCall } from '../../between/calls/restart.ts';
 import { containerUsageCall } from '../../between/calls/usage.ts';
 import { serveOperation } from '../../between/operations/call.ts';
+import {
+  cancelOperationCall,
+  listOperationsCall,
+  type OperationsContext,
+  serveOperationLines,
+} from '../../between/operations/mesh.ts';
 import { backupProgressCall } from '../../data/backups/progress.ts';
 import type { BackupContext } from '../../data/backups/request.ts';
 import type { CloneStepContext } from '../../data/clone/steps.ts';
@@ -80,6 +86,7 @@ type Parts = BackupContext &
   MoveContext &
   ComposeReplaceContext &
   ProxyLogContext &
+  OperationsContext &
   SshAccountContext & { history: UsageHistory; events: EventRing };
 
 export interface CallHandlerContext extends NetworkCheckupContext {
@@ -136,6 +143,9 @@ export const HOST_CALLS: Record<string, Call> = {
     startProgressCall.serve({ ...started(context), hidesOutput: right !== 'admin' }, request, stream),
   ),
   oldTasks: forReaders(onceStarted(stoppingTasksCall.serve)),
+  operations: forReaders((context, request, stream, { right }) =>
+    listOperationsCall.serve({ ...started(context), hidesOutput: right !== 'admin' }, request, stream),
+  ),
   callBack: forReaders((context, request, stream, _caller, from) =>
     dialBackCall.serve({ loop: started(context).loop, from }, request, stream),
   ),
@@ -188,6 +198,8 @@ export const HOST_CALLS: Record<string, Call> = {
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(admittedUsersCall.serve)),
   load: forAdmins('ask other hosts for their load', onceStarted(cpuLoadCall.serve)),
+  followOperation: forAdmins('follow the operations of other hosts', onceStarted(serveOperationLines)),
+  cancelOperation: forAdmins('cancel the operations of other hosts', onceStarted(cancelOperationCall.serve)),
   keepEvents: forAdmins('report what users have done', onceStarted(storeAuditEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartTaskCall.serve)),
   // Volume names may reveal what an operator runs.

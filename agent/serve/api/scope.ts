@@ -5,7 +5,6 @@
 
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
-import type { User } from '../../../protocol/base/contract/rights.ts';
 import { API_ROUTES, type RouteScope } from '../../../protocol/base/contract/routes.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -17,12 +16,9 @@ import { loadObject as readObject } from '../../../protocol/model/objects/store.
 import { composeFileType } from '../../../protocol/model/objects/types/stack-file.ts';
 import { findService, findStack, serviceNamed } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
-import type { OperationRegistry } from '../../between/operations/registry.ts';
 import { findRunningContainer, findServiceOrSlot } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { type ApiRequest, memberOf, readState, runAuthorizedCommand } from '../requests/handler.ts';
-
-type Scoped = ApiRequest<{ operations: OperationRegistry }>;
+import { type ApiRequest, readState, runAuthorizedCommand } from '../requests/handler.ts';
 
 /** `verb` completes "may not … SERVICE". */
 interface Use {
@@ -35,7 +31,7 @@ interface Use {
  * Finds the services that a request of each scope uses. The route's handler finds the same ones, since
  * nothing runs in between.
  */
-const USES: Partial<Record<RouteScope, (state: State, request: Scoped) => Use>> = {
+const USES: Partial<Record<RouteScope, (state: State, request: ApiRequest) => Use>> = {
   file(state, { params: { stack = '' }, caller }) {
     const services = orFail(findStack(state, stack));
     const gone = readObject(state, composeFileType, stack)?.services.find((name) =>
@@ -107,22 +103,11 @@ export function recordEventOnce(request: Pick<ApiRequest, 'host' | 'caller'>, ev
   record(request, event);
 }
 
-function refuseOperation(request: Scoped, user: User): Failure | null {
-  const { operation } = request.params;
-  const found = memberOf(request)
-    .operations.list()
-    .find(({ id }) => id === operation);
-  return !found || found.user === user.name
-    ? null
-    : userRefusal(user, 'cancel the operation of another user');
-}
-
 /** Throws ApiError. */
-export function enforceUserScope(route: keyof ApiRoutes, request: Scoped): void {
+export function enforceUserScope(route: keyof ApiRoutes, request: ApiRequest): void {
   const row = API_ROUTES[route];
   if (!request.caller.user || !('scope' in row)) return;
   const user = restrictedUser(request.caller.user);
-  if (user && row.scope === 'operation') orFail(refuseOperation(request, user));
   const use = readState(request, (state) => USES[row.scope]?.(state, request));
   if (!use) return;
   const { services, verb, event } = use;

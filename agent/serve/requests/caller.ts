@@ -9,9 +9,14 @@ import {
   MAX_CALLER_CHARACTERS,
   type Right,
 } from '../../../protocol/base/contract/rights.ts';
-import { REDACTED_TEXT } from '../../../protocol/base/formats/passwords.ts';
 import { hasRight } from '../../../protocol/base/formats/rights.ts';
-import { isLabelOfShoal, replaceValues } from '../../../protocol/model/services/values.ts';
+import {
+  hideSpecValues,
+  isLabelOfShoal,
+  isVariablePath,
+  replaceValues,
+  withoutVariableValue,
+} from '../../../protocol/base/formats/values.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /**
@@ -46,17 +51,10 @@ export function missingRightError({ user }: Caller, needs: Right, method: string
   return new ApiError('NOT_ALLOWED', message);
 }
 
-const nameOnly = (variable: unknown): string => String(variable).replace(/=.*/s, '=');
-
-const isVariable = (path: readonly string[]): boolean => path.at(-1) === 'Env' && !path.includes('Labels');
-
 const forDeployer = (key: string, value: unknown): unknown =>
-  key === 'Env' && Array.isArray(value) ? value.map(nameOnly) : value;
+  key === 'Env' && Array.isArray(value) ? value.map(withoutVariableValue) : value;
 
-const forReader = (key: string, value: unknown): unknown =>
-  key === 'spec'
-    ? replaceValues(value, (text, path) => (isVariable(path) ? nameOnly(text) : REDACTED_TEXT))
-    : forDeployer(key, value);
+const forReader = (key: string, value: unknown): unknown => forDeployer(key, hideSpecValues(key, value));
 
 const REPLACERS = { read: forReader, deploy: forDeployer, admin: undefined };
 
@@ -73,7 +71,7 @@ const DOCKER_SETTINGS = new Set([
 /** Values are left out, since clients parse some of them. Labels stay for proxies such as Traefik. */
 function dockerValue(text: string, path: readonly string[]): string | undefined {
   const [key = '', parent] = path.toReversed();
-  if (isVariable(path)) return nameOnly(text);
+  if (isVariablePath(path)) return withoutVariableValue(text);
   return parent === 'Labels' && !isLabelOfShoal(key) ? text : undefined;
 }
 

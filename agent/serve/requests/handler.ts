@@ -8,7 +8,7 @@ import type { JsonRoute } from '../../../protocol/base/contract/routes.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { dryRunCommand, type ServiceCommand } from '../../../protocol/control/commands/change-plan.ts';
+import { dryRunCommand, type PlannedCommand } from '../../../protocol/control/commands/change-plan.ts';
 import { refuseDeployerCommand } from '../../../protocol/control/users/asked.ts';
 import { withStoredPathsAndModes } from '../../../protocol/control/users/checkout.ts';
 import { answerFreshness } from '../../../protocol/views/queries/hosts.ts';
@@ -66,7 +66,7 @@ export const runAuthorizedCommand = <T>(
   submitCommand(memberOf(request), { ...wanted, caller: request.caller.name, user: request.caller.user });
 
 /** Answers what `runAuthorizedCommand` would do, and is refused as that would be. */
-export async function planCommand(request: Pick<ApiRequest, 'host' | 'caller'>, wanted: ServiceCommand) {
+export async function planCommand(request: Pick<ApiRequest, 'host' | 'caller'>, wanted: PlannedCommand) {
   const command = { ...wanted, user: request.caller.user };
   return { data: orFail(readState(request, (state) => dryRunCommand(state, command))) };
 }

@@ -24,6 +24,7 @@ export function openResponseStream(
   response.flushHeaders();
   const gone = new AbortController();
   response.on('close', () => gone.abort());
+  if (response.destroyed) gone.abort();
   let full: Promise<void> | null = null;
   return {
     gone: gone.signal,

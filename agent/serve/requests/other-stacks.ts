@@ -39,9 +39,13 @@ const SHOWN_KEYS = keysOf(
   'image digest builtId release ports address path access condition schedule timezone causedBy filter entry',
   'type kind mode state stage health severity weight update verdict result lastResult outcome stopped order',
   'failover actions at since until next nextRun createdAt updatedAt startedAt endedAt scheduledAt checkedAt',
-  'seenAt takenAt expiresAt endsAt trialEndsAt outOfMemoryAt unusedSince command does loses',
-  'route level stopsFirst onFailure unnamed title code',
+  'seenAt takenAt expiresAt endsAt trialEndsAt outOfMemoryAt unusedSince does loses',
+  'route level stopsFirst onFailure unnamed title code action',
 );
+
+/** The commands of shoal take only names, while those of other programs may take a setting. */
+const isShownText = (key: string, text: string): boolean =>
+  text === '' || SHOWN_KEYS.has(key) || (key === 'command' && text.startsWith('shoal '));
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
@@ -89,7 +93,7 @@ const outlineOf = ({ Name, Mode, EndpointSpec, TaskTemplate }: ServiceSpec) => (
 
 function shown(state: State, user: User, key: string, value: unknown, isOwn: boolean): unknown {
   if (MESH_KEYS.has(key)) return value;
-  if (typeof value === 'string') return isOwn || value === '' || SHOWN_KEYS.has(key) ? value : REDACTED_TEXT;
+  if (typeof value === 'string') return isOwn || isShownText(key, value) ? value : REDACTED_TEXT;
   if (Array.isArray(value)) return value.map((one) => shown(state, user, key, one, isOwn));
   if (!isObject(value)) return value;
   if (key === 'spec') return isOwn ? value : outlineOf(value as ServiceSpec);

@@ -1,5 +1,6 @@
 import type { ConfirmOption } from '../../../protocol/base/contract/findings.ts';
 import type { DowntimeOption, RolloutOptions } from '../../../protocol/base/contract/results.ts';
+import { MAX_HISTORY_CHARACTERS } from '../../../protocol/base/contract/results.ts';
 import { CONFIRM_ALL } from '../../../protocol/base/failures/consent.ts';
 import type { BackupWaiver } from '../../../protocol/base/input.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -13,12 +14,13 @@ export function wholeNumberParam(query: URLSearchParams, name: string): number |
   throw new ApiError('BAD_REQUEST', `${name}=${text}: use a whole number`);
 }
 
-const MAX_LINE = 500;
-
 function lineParam(query: URLSearchParams, name: string): string | undefined {
   const text = query.get(name) || undefined;
-  if (text === undefined || text.length <= MAX_LINE) return text;
-  throw new ApiError('BAD_REQUEST', `the ${name} has ${text.length} characters: shorten it to ${MAX_LINE}`);
+  if (text === undefined || text.length <= MAX_HISTORY_CHARACTERS) return text;
+  throw new ApiError(
+    'BAD_REQUEST',
+    `the ${name} has ${text.length} characters: shorten it to ${MAX_HISTORY_CHARACTERS}`,
+  );
 }
 
 export const allowDowntimeIn = (query: URLSearchParams): DowntimeOption =>
@@ -28,15 +30,20 @@ export const confirmationIn = (query: URLSearchParams): ConfirmOption => ({
   confirm: query.get('dropsDomains') === 'true' ? CONFIRM_ALL : query.get('confirm') || undefined,
 });
 
+/** Reads what a command adds to the history. */
+export const shipmentIn = (query: URLSearchParams) => ({
+  author: lineParam(query, 'author'),
+  commit: lineParam(query, 'commit'),
+  message: lineParam(query, 'message'),
+});
+
 /** Reads how a command wants its release rolled out. */
 export const rolloutOptionsIn = (query: URLSearchParams): RolloutOptions => ({
   ...allowDowntimeIn(query),
   ...confirmationIn(query),
   monitorMs: wholeNumberParam(query, 'monitorMs'),
   timeoutMs: wholeNumberParam(query, 'timeoutMs'),
-  author: lineParam(query, 'author'),
-  commit: lineParam(query, 'commit'),
-  message: lineParam(query, 'message'),
+  ...shipmentIn(query),
 });
 
 export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>

@@ -18,7 +18,7 @@ const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statS
  * Returns the bind mount's source if it is a file or a non-empty folder. An empty file counts, since a host
  * would create a folder in its place.
  */
-export const nonEmptyBind = ({ localPath, ...source }: BindSource): ClientBindSource[] => {
+export const nonEmptyBind = ({ localPath, mustExist: _, ...source }: BindSource): ClientBindSource[] => {
   const path = localPath ?? source.path;
   const found = statOf(path);
   const hasContent = found?.isFile() || (found?.isDirectory() && !isEmptyFolder(path, opendirSync));
@@ -36,11 +36,14 @@ function withBuilds(
   return built.length > 0 ? { ...file, builtInto: built.map(({ Name }) => Name) } : file;
 }
 
-/** Throws CommandError if a task would get an empty folder in place of files. */
+/** Throws CommandError if a task would get an empty folder in place of files, or of a required path. */
 export async function checkLocalFiles({ context, loaded, body }: Deploy): Promise<AnyFinding[]> {
   const local = loaded.binds.flatMap(nonEmptyBind).map((file) => withBuilds(file, loaded));
-  if (local.length === 0) return [];
+  const required = loaded.binds.flatMap(({ path, mustExist }) => (mustExist ? path : []));
+  if (local.length + required.length === 0) return [];
   const { expiresMs: _expires, liveFolders: _live, project: _project, ...rest } = body;
-  const { data } = await context.call('POST /deploy/local-files', { body: { ...rest, local } });
+  // An agent of 0.8 refuses a key that it does not know.
+  const asked = { ...rest, local, ...(required.length > 0 && { required }) };
+  const { data } = await context.call('POST /deploy/local-files', { body: asked });
   return notesOf('local-file', data.notes);
 }

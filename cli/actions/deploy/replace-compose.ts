@@ -17,7 +17,7 @@ import { resultTable } from '../../follow/results.ts';
 import { awaitOutcome, endWith, releaseQuery } from '../../follow/wait/settle.ts';
 import { uploadStackFile, watchBackups } from './apply.ts';
 import { planText, tellMissingConsent } from './dry-run.ts';
-import type { Deploy, DeployBody, DeployOptions } from './request.ts';
+import type { Deploy, DeployBody } from './request.ts';
 
 const anonymousLines = ({ unnamed }: ReplaceComposeResult, verb: string): string[] =>
   unnamed.map(
@@ -35,11 +35,11 @@ const dryText = (context: Context, stack: string, data: ReplaceComposeResult): s
 
 /** Returns the results of the services, or none if the client has detached. */
 async function showReplacement(
-  context: Context,
+  { context, options, git }: Deploy,
   body: ReplaceComposeRequest,
-  options: DeployOptions,
 ): Promise<ReplaceComposeResult['services']> {
-  const lines = context.operation('POST /deploy/replace-compose', { body });
+  const query = { ...(await git?.query), message: options.message };
+  const lines = context.operation('POST /deploy/replace-compose', { body, query });
   const envelope = await showOperation(context, lines, { isDetached: options.detach ?? false });
   if (!envelope) {
     if (context.json) sayJson(context, { data: [], converged: false });
@@ -74,9 +74,7 @@ export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<
   const untilTried = await watchBackups(deploy);
   const { monitorMs } = releaseQuery(options);
   const request = { ...body, timeoutMs: options.timeout, monitorMs, dryRun: options.dryRun };
-  const results = await deploy.consent.send((confirm) =>
-    showReplacement(context, { ...request, confirm }, options),
-  );
+  const results = await deploy.consent.send((confirm) => showReplacement(deploy, { ...request, confirm }));
   if (options.dryRun) return tellMissingConsent(deploy, results) ? EXIT.failed : EXIT.done;
   if (options.detach) return untilDeployProtected(context, services);
   tellFindings(context, await uploadStackFile(deploy, loaded.merged(services)));

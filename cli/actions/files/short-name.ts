@@ -29,8 +29,12 @@ const namesUsedHere = async ({ io }: Context, kind: Kind): Promise<string[]> => 
  * Returns the name to store the content under. An existing file of exactly that name wins. Throws if several
  * stacks have the name.
  */
-export const resolveFileName = async (context: Context, kind: Kind, name: string): Promise<string> => {
-  const { data: all } = await context.call('GET /files/:kind', { params: { kind } });
+export const resolveFileName = async (
+  context: Context,
+  kind: Kind,
+  name: string,
+  all: readonly StoredFile[],
+): Promise<string> => {
   const alike = all.filter((file) => file.name.endsWith(`_${name}`) && file.services.length > 0);
   const ofStacks = alike.filter((file) => stackOf(file) !== null && file.name === `${stackOf(file)}_${name}`);
   const exact = all.find((file) => file.name === name);

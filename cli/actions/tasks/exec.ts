@@ -1,5 +1,6 @@
 /** Runs a command in a running task. */
 import type { ExecRequest } from '../../../protocol/base/contract/api.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { UsageError } from '../../base/failure.ts';
 import { pipeExec } from '../../base/process/exec-session.ts';
 import type { Context } from '../../connection/context.ts';
@@ -20,7 +21,7 @@ export const execIn = async (
 ): Promise<number> => {
   if (command[0]?.startsWith('-'))
     throw new UsageError(
-      `${command[0]} must come before the task: use shoal exec ${command[0]} ${target} ...`,
+      `${command[0]} must come before the task: use ${shoalCommand('exec', command[0], target)} ...`,
     );
   const { env = [], workdir, user } = options;
   const mode = readMode(context, options);

@@ -6,7 +6,7 @@ import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
 
 export interface ChangeEffect {
-  subject: 'Tasks' | 'Replicas' | 'Order' | 'Downtime' | 'Data' | 'On failure';
+  subject: 'Tasks' | 'Replicas' | 'Order' | 'Downtime' | 'Data' | 'On failure' | 'Result';
   text: string;
   /** requests will fail, work is cut off, or files are left behind */
   hurts?: boolean;
@@ -51,13 +51,15 @@ function fateOf({ action, to, why }: PlannedTask): string {
 }
 
 const IDLE = {
-  stopped: 'The service stays stopped, and the change applies when you start it.',
+  stopped: 'It runs again only when you start it.',
   scheduled: 'The change applies from the next run.',
 };
 const RUN = { finishes: 'The run in progress finishes first.', stops: 'The run in progress is stopped.' };
 
 function tasksEffect({ service, tasks, idle, run }: ServiceChangePlan): ChangeEffect {
-  const changing = tasks.filter(({ action }) => action !== 'keep');
+  const changing = tasks
+    .filter(({ action }) => action !== 'keep')
+    .sort((a, b) => a.task.localeCompare(b.task, 'en', { numeric: true }));
   const fates = [...Map.groupBy(changing, fateOf)].map(
     ([fate, some]) => `${shortList([...new Set(some.map(({ task }) => task))], MAX_NAMES)} ${fate}.`,
   );
@@ -139,7 +141,7 @@ function serviceEffects(plan: ServiceChangePlan): ChangeEffect[] {
  * Returns at most one effect for each subject. Of several services it says only what happens to their tasks,
  * and what hurts.
  */
-export function changeEffects({ services, mayRebalance = [] }: ChangePlan): ChangeEffect[] {
+export function changeEffects({ services, mayRebalance = [], results = [] }: ChangePlan): ChangeEffect[] {
   const all = services
     .flatMap(serviceEffects)
     .filter(({ subject, hurts }) => services.length === 1 || subject === 'Tasks' || hurts);
@@ -147,6 +149,7 @@ export function changeEffects({ services, mayRebalance = [] }: ChangePlan): Chan
     const text = `Tasks of ${shortList(mayRebalance, MAX_NAMES)} may move to this host, to even out the hosts.`;
     all.push({ subject: 'Tasks', text });
   }
+  for (const result of results) all.push({ subject: 'Result', ...result });
   if (all.length === 0) return [{ subject: 'Tasks', text: 'No task starts, stops or moves.' }];
   return [...Map.groupBy(all, ({ subject }) => subject)].map(([subject, some]) => ({
     subject,

@@ -80,7 +80,7 @@ export function warningsOf(standings: readonly ServiceProgress[]): string[] {
 }
 
 /** True if the service's update has paused, and can be resumed or rolled back. */
-export const isResumable = ({ update, progress }: ServiceProgress): boolean =>
+const isResumable = ({ update, progress }: ServiceProgress): boolean =>
   update === 'paused' && progress !== null;
 
 const dataFixes = ({ outcome, isDone }: ServiceProgress): Fix[][] =>

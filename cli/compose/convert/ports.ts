@@ -36,14 +36,14 @@ export const portAddresses = (ports: readonly PortDraft[]): string | undefined =
   return bound.length > 0 ? bound.sort(compareText).join() : undefined;
 };
 
-/** Only a service with constraints or a site needs the label, since any other belongs on all hosts. */
+/** A service without constraints or a site needs the label only to name a mode. */
 export function ingressPortsLabel(
   { ports = [], deploy }: ServiceDraft,
   { site }: ProjectDraft,
 ): [string, string][] {
   const shared = ports.filter(({ PublishMode }) => PublishMode === 'ingress');
-  if (shared.length === 0 || !(site || deploy?.placement?.constraints?.length)) return [];
-  return [
-    [INGRESS_PORTS_LABEL, ingressPortsText(shared.filter(({ saysIngress }) => saysIngress).map(portId))],
-  ];
+  const everywhere = shared.filter(({ saysIngress }) => saysIngress).map(portId);
+  const isPlaced = Boolean(site || deploy?.placement?.constraints?.length);
+  if (shared.length === 0 || (!isPlaced && everywhere.length === 0)) return [];
+  return [[INGRESS_PORTS_LABEL, ingressPortsText(everywhere)]];
 }

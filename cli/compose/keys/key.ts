@@ -6,6 +6,7 @@
 import { CREATE_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { editDistance, nearestName } from '../../../protocol/base/text/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
+import type { Position } from '../read/position.ts';
 import type { Value } from '../read/tree.ts';
 import { isMap, type Scope, within } from '../read/values.ts';
 import { note, problem, unsupported } from '../report.ts';
@@ -132,6 +133,20 @@ const isExtension = (name: string): boolean => name.startsWith('x-');
 const isMisspeltOwn = (name: string): boolean =>
   isExtension(name) && name !== 'x-shoal' && editDistance(name.toLowerCase(), 'x-shoal') <= 1;
 
+/** Without these, data has no second copy, a service or socket is open, or a job runs when it must not. */
+const PROTECTING = ['access', 'backup', 'copies', 'failover', 'runs', 'schedule', 'socket'];
+
+/** Lists the keys that are meant for this place. Those of an anchor are meant for the places that use it. */
+export const settingsIn = (value: Value): string[] =>
+  value.kind === 'map' && !value.isAnchor ? [...value.entries.keys()] : [];
+
+/** An extension may contain anything, so an ignored setting is a mistake only if it should protect. */
+export function reportIgnored(names: readonly string[], at: Position, scope: Scope, why: string): void {
+  const lost = names.find((name) => nearestName(name, PROTECTING));
+  if (lost === undefined) note(scope.report, 'unknown-setting', at, scope.key, why);
+  else problem(scope.report, at, scope.key, `correct, move or remove ${lost}, which has ${why}`);
+}
+
 /**
  * Reads all keys of a map into `draft`, with the table of their level. Unknown and refused keys become
  * problems, and keys without effect become notes. An empty value (`deploy:` alone) counts as an empty map.
@@ -142,15 +157,14 @@ export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, s
     const inner = within(scope, name);
     const key = Object.hasOwn(keys, name) ? keys[name] : undefined;
     if (!key && name === 'x-shoal')
-      note(
-        scope.report,
-        'unknown-setting',
+      reportIgnored(
+        settingsIn(entry.value),
         entry.keyAt,
-        inner.key,
+        inner,
         'no effect here: x-shoal has no settings at this level',
       );
     if (!key && isMisspeltOwn(name))
-      note(scope.report, 'unknown-setting', entry.keyAt, inner.key, 'no effect here; did you mean x-shoal?');
+      reportIgnored(settingsIn(entry.value), entry.keyAt, inner, 'no effect here; did you mean x-shoal?');
     if (!key && isExtension(name)) continue;
     if (!key) {
       problem(scope.report, entry.keyAt, inner.key, unknownKey(keys, name, entry.value, scope));

@@ -85,8 +85,12 @@ export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> =
   subpath: field('Subpath', readText),
 };
 
-export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: SelinuxRelabel }> = {
-  create_host_path: noEffect('a writable folder is always created on the first host that runs the service'),
+export const MOUNTED_FOLDER_KEYS: Keys<{
+  Propagation?: string;
+  relabel?: SelinuxRelabel;
+  mayCreate?: boolean;
+}> = {
+  create_host_path: field('mayCreate', readFlag),
   propagation: field('Propagation', (value, scope) => readChoice(value, scope, BIND_PROPAGATIONS)),
   recursive: refused('remove it: mounts inside the folder are always included'),
   selinux: field('relabel', (value, scope) => readChoice(value, scope, RELABELS)),
@@ -176,7 +180,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
       scope,
       'only a bind mount can be marked as shared here: for a volume, add `x-shoal: {shared: true}` under the top-level volumes key',
     );
-  const { relabel, ...given }: Pick<MountDraft, 'relabel'> = draft[type] ?? {};
+  const { relabel, mayCreate, ...given }: Pick<MountDraft, 'relabel' | 'mayCreate'> = draft[type] ?? {};
   if (type === 'volume' && source === undefined && (readOnly || 'Subpath' in given))
     return reject(value, scope, NOTHING_TO_READ);
   const options = Object.keys(given).length > 0 ? given : undefined;
@@ -188,6 +192,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
     target,
     readOnly,
     relabel,
+    mayCreate,
     isShared,
     isData,
     options,

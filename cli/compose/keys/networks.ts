@@ -37,6 +37,7 @@ export const ATTACHMENT_KEYS: Keys<Attachment> = {
   link_local_ips: noEffect(CHOSEN),
   mac_address: noEffect(CHOSEN),
   priority: needless(ONE_ADDRESS),
+  use_service_name_alias: noEffect('a service always answers to its name', (text) => text === 'true'),
 };
 
 /** Reads a list of networks, or a map with the service's aliases on each network. */

@@ -19,7 +19,7 @@ import { expected, readFlag, readParsed, readText, type Scope, within } from '..
 import { note, problem } from '../report.ts';
 import { readAutoUpdate } from './auto-update.ts';
 import { readAutoscale } from './autoscale.ts';
-import { addOption, honoured, type Key } from './key.ts';
+import { addOption, honoured, type Key, reportIgnored } from './key.ts';
 
 interface Setting {
   /** text for docs/reference/labels.md */
@@ -192,7 +192,6 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   },
 };
 
-/** Extensions may contain anything, so an unknown setting is no mistake. */
 const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SERVICE_SETTINGS).join(', ')}`;
 
 /**
@@ -219,6 +218,6 @@ export const SERVICE_X_SHOAL: Key<ServiceDraft> = honoured((value, draft, scope)
     else if (name === 'backup') problem(scope.report, entry.keyAt, inner.key, NO_BACKUP);
     else if (name === 'site') problem(scope.report, entry.keyAt, inner.key, NO_SITE);
     else if (nearestName(name, ['access'])) problem(scope.report, entry.keyAt, inner.key, NO_ACCESS);
-    else note(scope.report, 'unknown-setting', entry.keyAt, inner.key, UNKNOWN);
+    else reportIgnored([name], entry.keyAt, inner, UNKNOWN);
   }
 });

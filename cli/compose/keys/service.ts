@@ -283,6 +283,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   tmpfs: SERVICE_TMPFS,
   tty: option('ContainerSpec.TTY', readFlag),
   ulimits: option('ContainerSpec.Ulimits', readUlimits),
+  umask: refused("set it in the container's entrypoint instead"),
   use_api_socket: refused('remove it'),
   user: option('ContainerSpec.User', readText),
   userns_mode: createOption('HostConfig.UsernsMode', (value, scope) => readChoice(value, scope, ['host'])),

@@ -6,11 +6,11 @@ import { nearestName } from '../../../protocol/base/text/nearest.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isMap, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
-import { note, problem } from '../report.ts';
+import { problem } from '../report.ts';
 import { readBackup } from './backup.ts';
 import { readDrill } from './drill.ts';
 import { topFiles } from './files.ts';
-import { field, honoured, type Keys, needless, readKeys, refused } from './key.ts';
+import { field, honoured, type Keys, needless, readKeys, refused, reportIgnored, settingsIn } from './key.ts';
 import { TOP_NETWORKS } from './networks.ts';
 import { SERVICE_KEYS } from './service.ts';
 import { TOP_VOLUMES } from './volumes.ts';
@@ -80,11 +80,10 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
     const own = entries.filter(([name]) => nearestName(name, Object.keys(OWN_KEYS)) !== undefined);
     if (value.kind === 'map') readKeys(OWN_KEYS, { ...value, entries: new Map(own) }, draft, scope);
     if (own.length === 0 || own.length < entries.length)
-      note(
-        scope.report,
-        'unknown-setting',
+      reportIgnored(
+        settingsIn(value).filter((name) => own.every(([known]) => known !== name)),
         value.at,
-        scope.key,
+        scope,
         'no effect here: the only settings of a stack are backup, drill and site',
       );
   }),

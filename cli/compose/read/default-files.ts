@@ -38,6 +38,3 @@ export const nearestFiles = (start: string, cwd: string): string[] => {
  */
 export const mayHaveProject = (cwd: string, env: Readonly<Record<string, string | undefined>>): boolean =>
   Boolean(env['COMPOSE_FILE'] || env['COMPOSE_ENV_FILES'] || firstIn(cwd, ['.env']) || nearestFolder(cwd));
-
-/** True if the nearest compose file is in a parent folder. */
-export const isSubfolder = (cwd: string): boolean => (nearestFolder(cwd) ?? cwd) !== cwd;

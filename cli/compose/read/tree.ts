@@ -27,6 +27,8 @@ export interface MapValue {
   kind: 'map';
   at: Position;
   entries: Map<string, { keyAt: Position; value: Value }>;
+  /** an anchor names this map, so other keys may use it */
+  isAnchor?: true;
 }
 
 export interface ListValue {
@@ -118,6 +120,7 @@ const asNode = (part: unknown): Node | null =>
 
 const buildMap = (build: Build, node: YAMLMap, at: Position): MapValue => {
   const map: MapValue = { kind: 'map', at, entries: new Map() };
+  if (node.anchor) map.isAnchor = true;
   countSize(build.size, at, node.items.length, 0);
   for (const pair of node.items) {
     if (isMergeKey(pair)) continue;
@@ -163,6 +166,7 @@ const buildPlain = (build: Build, node: Node | null): Value => {
 
 const buildValue = (build: Build, node: Node | null): Value => {
   const value = buildPlain(build, node);
+  if (value.kind === 'map' && node && isAlias(node)) delete value.isAnchor;
   const tag = node && !isAlias(node) ? node.tag : undefined;
   return tag === '!reset' || tag === '!override'
     ? { ...value, tag: tag === '!reset' ? 'reset' : 'override' }

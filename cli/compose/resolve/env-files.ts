@@ -13,6 +13,7 @@ import { isPipe } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import { countSize, MAX_FILE_BYTES } from '../read/limits.ts';
 import type { Position } from '../read/position.ts';
+import { untrackedCopyOf } from '../read/untracked.ts';
 import { noteUse } from '../read/variable-uses.ts';
 import { ComposeError, createReport, note, problem, type Report } from '../report.ts';
 import { absolutePath, type PathContext } from './folders.ts';
@@ -74,6 +75,12 @@ const readPairs = (
     const fault = templateFault(value);
     if (fault !== undefined) problem(report, file.at, key, `${variable} in ${name}: ${fault}`);
   }
+  // An optional file gives its variables up by being empty.
+  if (!key.endsWith('env_file') || !(file.isRequired || text.trim())) return values;
+  // A line that a colleague's copy lacks is nobody's edit, so the agent must know whose copy this is.
+  const copy = report.copies.getOrInsertComputed(path, () => untrackedCopyOf(path, file.folder));
+  const untrackedFile = copy && { path: file.path, copy, names: [...values.keys()] };
+  if (untrackedFile) noteUse(report, key, { set: [], unset: [], around: [], untrackedFile });
   return values;
 };
 

@@ -18,6 +18,8 @@ interface Use {
 export type BindSource = Pick<ClientBindSource, 'path' | 'written' | 'isOfProject'> & {
   /** the path on this machine, which may differ from `path` on the hosts */
   localPath?: string;
+  /** a mount of it has `create_host_path: false` */
+  mustExist?: true;
 };
 
 /** In the files `~` means `home`, and messages show paths from `cwd`. */
@@ -65,7 +67,8 @@ export const resolveFolders = (
     .filter(({ mount }) => !mount.isShared)
     .map(({ mount: { source: path, folder }, written }): BindSource => {
       const isOfProject = written.startsWith('.') || `${path}/`.startsWith(`${resolve(folder)}/`);
-      return { path, written, isOfProject };
+      const mustExist = uses.some(({ mount }) => mount.source === path && mount.mayCreate === false);
+      return { path, written, isOfProject, ...(mustExist && { mustExist }) };
     });
   const wanted = sources.filter(({ path, isOfProject }) => isOfProject || !isSystemPath(path));
   return [...new Map(wanted.map((source) => [source.path, source])).values()];

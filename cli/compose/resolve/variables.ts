@@ -37,7 +37,9 @@ function variablesOf(own: readonly PlacedUse[], { variableUses }: Report): Servi
       for (const other of use.set) set.add(other);
       for (const other of use.unset) unset.add(other);
     }
-  return { set: [...set].sort(), unset: [...unset].sort(), entries: own.flatMap(entriesOf) };
+  const variables = { set: [...set].sort(), unset: [...unset].sort(), entries: own.flatMap(entriesOf) };
+  const untrackedFiles = own.flatMap((use) => use.untrackedFile ?? []);
+  return untrackedFiles.length > 0 ? { ...variables, untrackedFiles } : variables;
 }
 
 /** The keys of the result are the full names of the services. */

@@ -24,6 +24,7 @@ const input = z.object({
   params: z.record(z.string(), z.string().regex(/^(?!\.\.?$)/, 'is not a valid name')).optional(),
   query: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
   body: z.unknown().optional(),
+  showsValues: z.boolean().optional(),
 });
 const passedOn = (...kinds: ApiRouteKind[]) =>
   z.enum(

@@ -7,7 +7,6 @@ import { CommandError } from '../../base/failure.ts';
 import type { Link, ToPage } from '../messages.ts';
 import type { Agent } from './agents.ts';
 import { type ActiveAgent, type Follower, follow } from './follow.ts';
-import { withoutPasswords } from './passwords.ts';
 
 /** Switches the hosts of `npm start` off and on. */
 export interface Plugs {
@@ -57,8 +56,7 @@ export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings
   };
 
   const follower: Follower = {
-    heard(serving, plain, user) {
-      const line = withoutPasswords(plain);
+    heard(serving, line, user) {
       const { freshness, change } = line;
       const before = line.snapshot ?? last?.whole.snapshot;
       if (!before) return;

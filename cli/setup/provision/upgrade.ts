@@ -5,6 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
+import type { IngressSettings } from '../../../protocol/base/contract/domains.ts';
+import type { StatusInfo } from '../../../protocol/base/contract/status.ts';
 import { STORED_DEFAULT_PROXY_IMAGES } from '../../../protocol/base/formats/domains.ts';
 import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../../base/failure.ts';
@@ -184,11 +186,14 @@ async function confirmWithoutAway(context: Context, steps: Step[], { hosts }: Me
 
 /** Asks before the upgrade replaces an old proxy, since the new one drops some headers (rule E9). */
 async function confirmNewProxy(context: Context, steps: Step[]): Promise<boolean> {
-  if (steps.every(({ found }) => found === null)) return true;
-  const { image, keptHeaders } = (await context.call('GET /domain-settings', {})).data;
-  if (!STORED_DEFAULT_PROXY_IMAGES.includes(image) || keptHeaders?.length) return true;
-  const { risks } = (await context.call('GET /status', {})).data;
-  if (!risks.some(({ kind }) => kind === 'old-proxy')) return true;
+  const shell = steps.find(({ found, facts }) => found !== null && facts.agent)?.shell;
+  if (!shell) return true;
+  // This program refuses an older agent, so the host's own command asks it.
+  const settings = dataOf<IngressSettings>((await runWithAgent(shell, 'shoal domain set --json')).out);
+  if (!settings || !STORED_DEFAULT_PROXY_IMAGES.includes(settings.image) || settings.keptHeaders?.length)
+    return true;
+  const status = dataOf<StatusInfo>((await runWithAgent(shell, 'shoal status --json')).out);
+  if (!status?.risks.some(({ kind }) => kind === 'old-proxy')) return true;
   const effect =
     'replaces your proxy with a Caddy that drops request headers with _ or . in their names, unless `shoal domain set --keep-headers` lists them';
   return ask(context, effect, `This upgrade ${effect}. Continue?`);

@@ -7,13 +7,15 @@ export const requirementsFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {
   name: 'things',
   outranksData: true,
   refuse: ({ lacks }, { requirements: needed }) => {
-    const missing = needed.find((requirement) => lacks.includes(requirement));
-    return missing === undefined ? null : refusalOf(missing);
+    const missing = needed.filter((requirement) => lacks.includes(requirement));
+    return missing.length === 0 ? null : refusalOf(missing);
   },
 };
 
-const refusalOf = (requirement: HostRequirement): string =>
-  `has no ${inWords(requirement).replace(/^(the|an?) /, '')}`;
+const noneOf = (requirement: HostRequirement): string =>
+  `no ${inWords(requirement).replace(/^(the|an?) /, '')}`;
+
+const refusalOf = (missing: readonly HostRequirement[]): string => `has ${missing.map(noneOf).join(' and ')}`;
 
 function inWords(requirement: HostRequirement): string {
   const at = requirement.indexOf(':');
@@ -33,6 +35,7 @@ export function unmetRequirementMessage(
   reason: string,
   isAll: boolean,
 ): string | undefined {
-  const missing = needed.find((requirement) => reason === refusalOf(requirement));
-  return missing && `no ${isAll ? '' : 'reachable '}host has ${inWords(missing)}`;
+  const missing = needed.filter((requirement) => `${reason} and `.includes(` ${noneOf(requirement)} and `));
+  if (reason !== refusalOf(missing)) return undefined;
+  return `no ${isAll ? '' : 'reachable '}host has ${missing.map(inWords).join(' or ')}`;
 }

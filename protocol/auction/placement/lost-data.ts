@@ -14,7 +14,7 @@ import { volumeNameOfRowId } from '../../rows/records/volume.ts';
 import { emptyCandidate } from '../candidates/candidates.ts';
 import { canRunGroup } from '../filters/feasible.ts';
 import { preferredSite } from './stack-site.ts';
-import { tasksTiedToVolume } from './volume-users.ts';
+import { shortHostsFor, tasksTiedToVolume, whyCannotRunVolumeTasks } from './volume-users.ts';
 
 /**
  * Lists the live hosts that take tasks, meet the constraints of the volume's services, and have the other
@@ -51,9 +51,24 @@ export function feasibleRestoreHosts(
 }
 
 /**
- * Chooses the host for `volume restore` without `--host`: the one with the former name, or else the one with
- * the fewest volumes, so that replicas spread. A folder stays on this host, like that of a deploy (rule D6).
- * Null: the volume is not lost, or no host suits.
+ * Keeps the hosts that have the ports and the capacity for the volume's tasks, and of those the ones that are
+ * not short of memory or disk. Neither leaves the volume without a host.
+ */
+function withRoomFor(state: State, volume: string, hosts: HostId[]): HostId[] {
+  if (hosts.length < 2) return hosts;
+  const users = tasksTiedToVolume(state, volume);
+  const folders = users.flatMap(({ names }) => names).filter(isBindPath);
+  const short = shortHostsFor(state, users);
+  const fitting = hosts.filter((host) => whyCannotRunVolumeTasks(state, host, users, folders, true) === null);
+  const able = fitting.length > 0 ? fitting : hosts;
+  const roomy = able.filter((host) => !short.includes(host));
+  return roomy.length > 0 ? roomy : able;
+}
+
+/**
+ * Chooses the host for `volume restore` without `--host`: the one with the former name, or else one with room
+ * and the fewest volumes, so that replicas spread. A folder stays on this host, like that of a deploy
+ * (rule D6). Null: the volume is not lost, or no host suits.
  */
 export function chooseRestoreHost(
   state: State,
@@ -63,9 +78,10 @@ export function chooseRestoreHost(
 ): HostId | null {
   const former = lostHostName(state, volume);
   if (!former) return null;
-  const able = feasibleRestoreHosts(state, volume, isAble).filter(isWanted);
-  const namesake = able.find((host) => hostName(state, host) === former);
-  if (namesake) return namesake;
+  const feasible = feasibleRestoreHosts(state, volume, isAble);
+  const namesake = feasible.find((host) => hostName(state, host) === former);
+  if (namesake && isWanted(namesake)) return namesake;
+  const able = withRoomFor(state, volume, feasible).filter(isWanted);
   // The stack will follow this volume, so its own site comes first (rule C61).
   const sites = servicesUsingVolume(state, volume).map((service) => preferredSite(state, service));
   const near = able.filter((host) => sites.includes(confirmedSiteOf(state, host)));

@@ -10,12 +10,14 @@ import type { State } from '../../base/state.ts';
 import { hostsToUpgrade } from '../../membership/verdict/level.ts';
 import { isLostHost } from '../../membership/verdict/lost.ts';
 import { specImage } from '../../model/services/image.ts';
+import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { anonymousVolumesOf, mayHoldData } from '../../model/volumes/anonymous.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { hasVolumes, slotVolumeNames } from '../../model/volumes/of-slot.ts';
 import { bestStandby } from '../../model/volumes/standbys.ts';
+import type { Candidate } from '../filters/filter.ts';
 import { isAnyJob } from '../jobs/former-runs.ts';
 import { stackMates } from '../start-order/dependency-down.ts';
 
@@ -28,19 +30,37 @@ function expectedHome(state: State, volume: string): HostId[] {
   return host ? [host] : [];
 }
 
+const isBackend = ({ dependsOn, spec }: Service): boolean =>
+  dependsOn.length === 0 && routesOf(spec).length === 0;
+
+const declaresAnonymous = ({ spec }: Service): boolean => hasAnonymousVolumes(spec.TaskTemplate);
+
 /**
- * Lists the host of each volume of the stack, if the task is the only one of its image, and either has had
- * anonymous data, or needs no other service and has no domain.
+ * Lists the host of each volume of the stack, if the task is the only one of its image, and either has an
+ * anonymous volume, or needs no other service and has no domain. In a stack without data, the tasks with an
+ * anonymous volume in the file join each other. `hosts` also have the tasks that the present plan has placed.
  */
-export function dataHostsToJoin(state: State, service: Service, slot: Slot): HostId[] {
+export function dataHostsToJoin(
+  state: State,
+  service: Service,
+  slot: Slot,
+  hosts: readonly Candidate[],
+): HostId[] {
   if (service.stack === null || service.slots.length !== 1 || hasVolumes(service)) return [];
-  const isBackend = service.dependsOn.length === 0 && routesOf(service.spec).length === 0;
-  if (!isBackend && !anonymousVolumesOf(state, slot).some(mayHoldData)) return [];
+  if (
+    !isBackend(service) &&
+    !declaresAnonymous(service) &&
+    !anonymousVolumesOf(state, slot).some(mayHoldData)
+  )
+    return [];
   const others = stackMates(state, service).filter(({ id, spec }) => id !== service.id && !isGlobal(spec));
   const volumes = others.flatMap(({ slots }) => slots.flatMap((one) => slotVolumeNames(state, one)));
-  if (volumes.length === 0 || isOneOff(service) || isAnyJob(state, service)) return [];
+  if (volumes.length === 0 && !declaresAnonymous(service)) return [];
   // Hosts of 0.8 would expect another winner.
-  if (hostsToUpgrade(state).length > 0) return [];
-  const hasTwin = others.some((one) => imageOf(one) === imageOf(service) && !isAnyJob(state, one));
-  return hasTwin ? [] : [...new Set(volumes)].flatMap((volume) => expectedHome(state, volume));
+  if (isOneOff(service) || isAnyJob(state, service) || hostsToUpgrade(state).length > 0) return [];
+  if (others.some((one) => imageOf(one) === imageOf(service) && !isAnyJob(state, one))) return [];
+  if (volumes.length > 0) return [...new Set(volumes)].flatMap((volume) => expectedHome(state, volume));
+  return others
+    .filter((one) => one.slots.length === 1 && declaresAnonymous(one) && !isAnyJob(state, one))
+    .flatMap((one) => hosts.flatMap(({ host, slots }) => (slots.has(one.slots[0]!) ? host : [])));
 }

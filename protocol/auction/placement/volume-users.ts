@@ -15,6 +15,7 @@ import {
   emptyCandidate,
   singleTaskRequest,
 } from '../candidates/candidates.ts';
+import { hasMemoryFor } from '../candidates/memory.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { filterRefusal } from '../filters/index.ts';
 import { servingClaim, specifiedSlots } from '../slots/slots.ts';
@@ -77,15 +78,30 @@ function readersOf(state: State, name: string): VolumeTask[] {
     });
 }
 
+/** Lists the hosts that are short of memory or disk for these tasks, unless all hosts are. */
+export function shortHostsFor(state: State, users: readonly VolumeTask[]): HostId[] {
+  const items = users.map(({ service, slot }) => singleTaskRequest(service, slot));
+  const all = candidatesOf(state);
+  const short = all.filter(
+    (host) =>
+      host.diskPressure > 0 ||
+      host.strain.includes('memory') ||
+      !items.every((item) => hasMemoryFor(host, item)),
+  );
+  return short.length === all.length ? [] : short.map(({ host }) => host);
+}
+
 /**
  * Asks the placement filters whether the host could run all these tasks at once, if it had the volumes
- * (rule D21). `arriving`: the folders that a move brings.
+ * (rule D21). `arriving`: the folders that a move brings. `bringsFiles`: a restore brings the configs and
+ * secrets too.
  */
 export function whyCannotRunVolumeTasks(
   state: State,
   host: HostId,
   users: readonly VolumeTask[],
   arriving: readonly string[] = [],
+  bringsFiles = false,
 ): string | null {
   const isMoved = (slot: Slot): boolean => users.some((user) => user.slot === slot);
   const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
@@ -95,6 +111,7 @@ export function whyCannotRunVolumeTasks(
     dataElsewhere: () => null,
     leaderElsewhere: () => null,
   };
+  if (bringsFiles) candidate.filesMissing = () => null;
   candidate.lacks = candidate.lacks.filter(
     (one) => !arriving.some((folder) => isPathWithin(one, `path:${folder}`)),
   );

@@ -42,6 +42,8 @@ export interface StartOrder {
     /** those of `services` that this host has seen serving */
     served: Set<string>;
     nextAt: Millis;
+    /** a look was wanted before `nextAt` */
+    isPutOff?: boolean;
   };
 }
 

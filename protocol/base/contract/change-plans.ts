@@ -2,6 +2,7 @@
 import type { Finding } from './findings.ts';
 import type { PlannedTask, UpdateStrategy } from './results.ts';
 import type { ServiceSpecPatch } from './spec.ts';
+import type { GrantRequest } from './users.ts';
 
 export interface ChangePlanRoutes {
   /** Tells what scaling would do. */
@@ -26,6 +27,16 @@ export interface ChangePlanRoutes {
   'POST /volumes/:volume/move/plan': { body: { to: string }; out: ChangePlan };
   /** Tells which tasks would start once a lost volume is restored. It reads no backup. */
   'POST /volumes/:volume/restore/plan': { body: { host?: string | undefined }; out: ChangePlan };
+  /** Tells what a drain with data would do to the host's tasks and volumes. */
+  'POST /hosts/:host/drain/plan': { out: ChangePlan };
+  /** Tells what a backup would save now. It opens no repository. */
+  'POST /backups/:name/run/plan': { out: ChangePlan };
+  /** Tells what the removal of a user would do. */
+  'POST /users/:name/remove/plan': { out: ChangePlan };
+  /** Tells what ending grants would do. */
+  'POST /grants/revoke/plan': { body: GrantRequest; out: ChangePlan };
+  /** Tells what the removal of invites would do. */
+  'POST /invites/remove/plan': { body: { invites: string[] }; out: ChangePlan };
 }
 
 export interface ChangePlan {
@@ -35,6 +46,14 @@ export interface ChangePlan {
   findings: Finding[];
   /** only for an activated host: the services whose tasks may move there to even out the hosts */
   mayRebalance?: string[];
+  /** what the change does to other things than tasks */
+  results?: PlannedResult[];
+}
+
+export interface PlannedResult {
+  text: string;
+  /** a part of the change will fail */
+  hurts?: boolean;
 }
 
 export interface ServiceChangePlan {

@@ -5,8 +5,9 @@ import type { ServiceSpec } from './spec.ts';
 
 export interface ClientFileRoutes {
   /**
-   * Refuses with BAD_SPEC if a task of this deploy would get an empty folder in place of the client's files.
-   * Changes nothing. `notes` name the mounts for which tasks get a host's files instead of the client's.
+   * Refuses with BAD_SPEC if a task of this deploy would get an empty folder in place of the client's files,
+   * or of a path in `required`. Changes nothing. `notes` name the mounts for which tasks get a host's files
+   * instead of the client's.
    */
   'POST /deploy/local-files': {
     body: {
@@ -15,6 +16,7 @@ export interface ClientFileRoutes {
       prune?: boolean;
       files?: FileInput[];
       local: ClientBindSource[];
+      required?: string[];
     } & PartialDeploy;
     out: { notes: string[] };
   };

@@ -6,13 +6,16 @@ import type { ApiEnvelope } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
 import type { CopiedPath } from './local-files.ts';
-import type { DeployResult, ServiceDeployPlan } from './results.ts';
+import type { DeployOptions, DeployResult, ServiceDeployPlan } from './results.ts';
 import type { PullChoice, ServiceSpec } from './spec.ts';
 
 export interface OperationRoutes {
-  /** Lists the operations that run on this agent, and the last ones that have ended, oldest first. */
-  'GET /operations': { out: OperationInfo[] };
-  /** Follows an operation of this agent: first its last 1,000 lines, then the new ones until its end. */
+  /**
+   * Lists the operations that run on this agent, and the last ones that have ended, oldest first. `all` adds
+   * those of the other operator hosts that answer.
+   */
+  'GET /operations': { query: { all?: boolean }; out: OperationInfo[] };
+  /** Follows an operation of any host: first its last 1,000 lines, then the new ones until its end. */
   'GET /operations/:operation': { out: OperationLine<unknown> };
   /**
    * Asks an operation to stop, and answers at once. Its last line tells how it has ended. An operation that
@@ -24,7 +27,11 @@ export interface OperationRoutes {
    * do not run within `timeoutMs` (default: 60 s after the last progress) and for `monitorMs`, the stack is
    * removed and the project starts again. `dryRun` changes nothing.
    */
-  'POST /deploy/replace-compose': { body: ReplaceComposeRequest; out: OperationLine<ReplaceComposeResult> };
+  'POST /deploy/replace-compose': {
+    query: Omit<DeployOptions, 'timeoutMs'>;
+    body: ReplaceComposeRequest;
+    out: OperationLine<ReplaceComposeResult>;
+  };
 }
 
 export interface OperationInfo {
@@ -32,7 +39,9 @@ export interface OperationInfo {
   /** such as "drain h2" */
   title: string;
   /** only for these actions: the name of the volume, host or stack */
-  about?: { action: 'move' | 'restore' | 'drain' | 'drill'; name: string } | undefined;
+  about?: { action: 'move' | 'restore' | 'recovery' | 'drain' | 'drill'; name: string } | undefined;
+  /** only for an operation of another host: the name of that host */
+  host?: string;
   /** ISO date of its start */
   since: string;
   /** ISO date; absent while it runs */

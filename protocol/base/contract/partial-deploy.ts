@@ -57,6 +57,17 @@ export interface ServiceVariables {
    * `@db`
    */
   entries: { unset: string[]; around: string[] }[];
+  untrackedFiles?: UntrackedEnvFile[];
+}
+
+/** An env file that the project's git repository does not track, so each checkout has its own copy. */
+export interface UntrackedEnvFile {
+  /** as the compose file writes it */
+  path: string;
+  /** a hash that tells this copy from those of other users of git; it says nothing of the content */
+  copy: string;
+  /** the variables that it sets */
+  names: string[];
 }
 
 export const ENV_FILE_MARK = 'env_file ';

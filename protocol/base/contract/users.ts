@@ -83,7 +83,7 @@ export interface GrantInfo extends Grant {
   usedBy: string[];
 }
 
-interface GrantRequest {
+export interface GrantRequest {
   stack: string;
   grants: { kind: GrantKind; name: string }[];
 }

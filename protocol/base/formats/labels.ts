@@ -22,7 +22,10 @@ export const CONFIRMED_ATTR_PREFIX = 'shoal.confirmed.';
 
 // ## Set by users on hosts
 
-/** `false`: this host runs no proxy for domains. */
+/**
+ * whether this host runs the proxy for domains: `true` or `false`. A worker runs it only if an operator has
+ * set `true`, and then gets the keys of all certificates and the password hashes of all access rules.
+ */
 export const RUNS_PROXY_LABEL = 'shoal.ingress';
 /**
  * the addresses that [public DNS](../guides/dns-and-cdns.md#let-shoal-manage-your-records) lists for this

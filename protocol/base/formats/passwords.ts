@@ -1,6 +1,6 @@
 /**
- * Recognises values that may be passwords. Plans, which may appear in the log of a CI job, and the console
- * hide them.
+ * Recognises values that may be passwords. A plan may appear in the log of a CI job, so it hides them even if
+ * an admin asks for the other values.
  */
 
 /** Values of variables, labels and options with such names may be secret. */

@@ -14,9 +14,8 @@ import { routesOf } from '../../model/services/routes.ts';
 import { hasDomainRule, nonRedirectRoutes, ruleOfAllNames } from '../../network/domains/access/names.ts';
 import { routesConflict } from '../../network/domains/routes.ts';
 import { servedReleases } from '../../network/domains/served.ts';
-import { isServiceFailing } from '../../views/queries/failing.ts';
+import { isServiceFailing, waitsForFailingService } from '../../views/queries/failing.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
-import { waitsForFailingService } from './awaited-services.ts';
 import { deferAddressRemovals } from './kept-parts.ts';
 
 /** Returns the container port of each address that the step drops, unless it would be in the file's way. */

@@ -11,6 +11,7 @@ import {
   DOMAIN_ACCESS_LABEL,
   EFFECTIVE_ACCESS_LABEL,
 } from '../../base/formats/labels.ts';
+import { copyAccessRule } from '../../model/services/copied-rule.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
 import { leavesOpen, protectsPath } from '../../network/domains/access/sites.ts';
 
@@ -21,18 +22,6 @@ export function withAddedRoutes({ Labels = {} }: ServiceSpec, given: ServiceSpec
     ? given
     : withSpecLabels(given, Object.fromEntries(keys.map((key) => [key, Labels[key]])));
 }
-
-/** Gives `spec` the access rule of the first specification, if that has one. */
-export const copyAccessRule = (
-  { Labels = {} }: Pick<ServiceSpec, 'Labels'> = {},
-  spec: ServiceSpec,
-): ServiceSpec =>
-  EFFECTIVE_ACCESS_LABEL in Labels
-    ? withSpecLabels(spec, {
-        [EFFECTIVE_ACCESS_LABEL]: Labels[EFFECTIVE_ACCESS_LABEL],
-        [DOMAIN_ACCESS_LABEL]: Labels[DOMAIN_ACCESS_LABEL],
-      })
-    : spec;
 
 /**
  * Gives the running release the access rule of a pending release. Paths that the new `only` would open stay

@@ -1,6 +1,6 @@
 /** Lets the volumes of a stack begin on one host (rule D32). */
 
-import { whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
+import { shortHostsFor, whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
@@ -11,7 +11,6 @@ import {
   homeOfSet,
   type StackVolumeSet,
   sameImageSets,
-  shortHostsFor,
   volumesInSet,
 } from '../../views/backups/companions.ts';
 
@@ -45,7 +44,7 @@ export function hostForCompanionVolumes(
   if (!own || mates.length === 0) return undefined;
   const ofTwins = sameImageSets(own, sets).flatMap((twin) => homeOfSet(state, twin) ?? []);
   if (ofTwins.length > 0) return ranked.find((host) => !ofTwins.includes(host));
-  const short = shortHostsFor(state, own);
+  const short = shortHostsFor(state, own.users);
   const able = ranked.filter(
     (host) =>
       !short.includes(host) &&

@@ -4,13 +4,13 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import { STOPPED_LABEL } from '../../base/formats/service-labels.ts';
+import { copyAccessRule } from '../../model/services/copied-rule.ts';
+import { withEffectiveAccessRule } from '../../model/services/effective-rule.ts';
 import { portsBypassingRule, withoutIngressPorts } from '../../model/services/published.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routedPorts, routesOf } from '../../model/services/routes.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
 import { allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
-import { withEffectiveAccessRule } from './access-rule.ts';
-import { copyAccessRule } from './labels.ts';
 
 /**
  * A successor that only has the same image may be another site, so those that serve the domains of `spec` or

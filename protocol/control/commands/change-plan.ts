@@ -21,7 +21,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { availabilityOf, hostName, membershipView, noteHostChanged } from '../../membership/verdict/view.ts';
 import { isFailure } from '../../model/services/find.ts';
-import { isStopped, readService, type Service } from '../../model/services/read.ts';
+import { hasJobMode, isStopped, readService, type Service } from '../../model/services/read.ts';
 import { beginCommandWrites } from '../../model/services/write.ts';
 import { writeHome } from '../../model/volumes/home.ts';
 import { whyDataLost } from '../../model/volumes/lost.ts';
@@ -33,15 +33,28 @@ import { replacementInfo } from '../../views/queries/versions.ts';
 import { copyState } from './copy-state.ts';
 import { planTasks } from './dry-run.ts';
 import { executeCommand, withAssumedBackup } from './execute.ts';
+import { setAvailability } from './hosts/host-settings.ts';
 import { formerVersionRefusal } from './services/restart.ts';
 import { readOnlyRefusal } from './state.ts';
 
-export type ServiceCommand = Extract<
+export type PlannedCommand = Extract<
   Command,
-  { command: 'scale' | 'update' | 'rollback' | 'rollbackStack' | 'stop' | 'start' | 'runJob' }
+  {
+    command:
+      | 'scale'
+      | 'update'
+      | 'rollback'
+      | 'rollbackStack'
+      | 'stop'
+      | 'start'
+      | 'runJob'
+      | 'removeUser'
+      | 'revoke'
+      | 'removeInvites';
+  }
 >;
 
-export function dryRunCommand(state: State, command: ServiceCommand): ChangePlan | Failure {
+export function dryRunCommand(state: State, command: PlannedCommand): ChangePlan | Failure {
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyState(state);
   const result = executeCommand(after, withAssumedBackup(command));
@@ -54,7 +67,10 @@ export function dryRunCommand(state: State, command: ServiceCommand): ChangePlan
   }
   const written = new Set(after.out.written.map(({ row }) => row.id));
   const ids = [...written].filter((id) => state.services.has(id) || readService(after.table, id));
-  return { services: planServices(state, after, ids), findings: findingsIn(result) };
+  const plan = { services: planServices(state, after, ids), findings: findingsIn(result) };
+  // The notes of a service's command repeat its findings.
+  const notes: string[] = ids.length === 0 && plan.findings.length === 0 ? (Object(result).notes ?? []) : [];
+  return notes.length > 0 ? { ...plan, results: notes.map((text) => ({ text })) } : plan;
 }
 
 /** A command answers with one result, or with one for each of its services. */
@@ -63,14 +79,19 @@ function findingsIn(answer: unknown): Finding[] {
   return (several?.map(({ result }) => result) ?? [Object(answer)]).flatMap(({ findings = [] }) => findings);
 }
 
+/** The copy gets a view of the hosts of its own. */
+function copyForHostChange(state: State): State {
+  membershipView(state);
+  const after = copyState(state);
+  after.membership.changed = new Set();
+  return after;
+}
+
 export function dryRunAvailability(
   state: State,
   command: Extract<Command, { command: 'setAvailability' }>,
 ): ChangePlan | Failure {
-  // The copy gets a view of the hosts of its own, since it changes one of them.
-  membershipView(state);
-  const after = copyState(state);
-  after.membership.changed = new Set();
+  const after = copyForHostChange(state);
   const result = executeCommand(after, command);
   if (isFailure(result)) return result;
   noteHostChanged(after, command.host);
@@ -95,13 +116,40 @@ function rebalancedTo(state: State, host: HostId): string[] {
   return isUneven ? [...new Set(moves.map(({ service }) => service.name))] : [];
 }
 
-/** Says what the tasks do once the data is on `host`. A move takes their other volumes along. */
-export function dryRunVolumeHome(state: State, volume: string, host: HostId, isMove: boolean): ChangePlan {
-  const users = tasksMovingWith(state, volume);
+/** Says what becomes of the tasks of a host once it is drained (rule C12). `moved`: those that left. */
+export function planDrainedTasks(state: State, host: HostId, moved: ChangePlan): ServiceChangePlan[] {
+  const after = copyForHostChange(state);
+  beginCommandWrites(after);
+  setAvailability(after, { command: 'setAvailability', host, availability: 'drain' });
+  noteHostChanged(after, host);
+  const name = hostName(state, host);
+  const gone = new Set(moved.services.flatMap(({ tasks }) => tasks.map(({ task }) => task)));
+  const planned = planTasks(state, after, [...state.services.keys()]);
+  const byName = new Map([...planned.values()].flat().map((one) => [one.task, one]));
+  const leaders = new Map(
+    [...state.groups].map(([slot, [first]]) => [taskName(state, slot), byName.get(taskName(state, first!))]),
+  );
+  return [...state.services.values()].flatMap((service) => {
+    if (liveTasks(state, service).every((one) => one.hostId !== host || gone.has(one.name))) return [];
+    const tasks = planned.get(service.id)!.map((task): PlannedTask => {
+      // A job runs to its end, and a co-located task follows its leader once that has left.
+      if (hasJobMode(service.spec) || task.from !== name) return { ...task, action: 'keep', to: task.from };
+      const { to, why } = leaders.get(task.task) ?? task;
+      return { ...task, to, why };
+    });
+    const unnamed = replacementInfo(state, service).unnamed && 'empty';
+    const plan = planOf(state, after, service, tasks, { stopsFirst: [], parallelism: null, unnamed });
+    const stranded = tasks.filter(({ action, to }) => action === 'replace' && to === null).length;
+    return { ...plan, serving: { ...plan.serving, least: Math.max(0, plan.serving.least - stranded) } };
+  });
+}
+
+/** Says what the tasks do once each volume is on its host. */
+export function dryRunVolumeHomes(state: State, homes: ReadonlyMap<string, HostId>): ChangePlan {
+  const users = [...homes.keys()].flatMap((volume) => tasksMovingWith(state, volume));
   const after = copyState(state);
   beginCommandWrites(after);
-  for (const name of new Set([volume, ...(isMove ? users.flatMap(({ names }) => names) : [])]))
-    writeHome(after, name, host, true);
+  for (const [volume, host] of homes) writeHome(after, volume, host, true);
   const ids = [...new Set(users.map(({ service }) => service.id))];
   const inOneGo = { stopsFirst: ['data' as const], parallelism: null, unnamed: null };
   const services = planServices(state, after, ids, inOneGo);

@@ -1,10 +1,11 @@
 /** Tells how one release of a deploy fares, from the claims of its tasks (rule C24). */
 
-import { eligibleHosts } from '../../auction/candidates/candidates.ts';
+import { candidatesOf, placementRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { taskFailureText, taskReasonText } from '../../auction/claims/texts.ts';
 import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
+import { filterRefusal } from '../../auction/filters/index.ts';
 import { isDeployJob, unfinishedFormerRun } from '../../auction/jobs/former-runs.ts';
 import { isRunOnceJob, storedJobSuccess, successClaimIn } from '../../auction/jobs/once.ts';
 import { awaitedDependencyOfSlot, waitsForReason } from '../../auction/slots/dependencies.ts';
@@ -128,7 +129,7 @@ function failedDependency(state: State, service: Service, views: SlotView[], all
   const [first] = views;
   const awaited = first && !first.holder && awaitedDependencyOfSlot(state, service, first.slot);
   const other = awaited ? serviceNamed(state, awaited.service) : undefined;
-  const verdict = all.findLast((one) => one.service === other)?.release.verdict;
+  const verdict = other && all.findLast((one) => one.service === other)?.release.verdict;
   return verdict?.state === 'failed' && verdict.isCause ? other : undefined;
 }
 
@@ -158,11 +159,17 @@ function mayPullAgain(service: Service, claims: readonly ClaimEntry[]): boolean 
  */
 function countedSlots(state: State, service: Service, views: SlotView[]): SlotView[] {
   const isThere = ({ row }: ClaimEntry): boolean => !lacksAgentOrEngine(state, row.origin);
+  // Read once for all slots, since that takes a pass over all claims.
+  const hosts = views.some(({ holder }) => !holder) ? candidatesOf(state) : [];
+  const findsHost = (slot: Slot): boolean => {
+    const item = placementRequest(state, service, slot);
+    return hosts.some((host) => filterRefusal(host, item, 'pause') === null);
+  };
   const counted = views.flatMap((view): SlotView[] => {
     const { slot, holder } = view;
     const older = view.older.filter(isThere);
     if (isOfBrokenHost(state, service, slot)) return [];
-    if (!holder && older.length === 0 && eligibleHosts(state, service, slot, 'pause').length === 0) return [];
+    if (!holder && older.length === 0 && !findsHost(slot)) return [];
     return [older.length < view.older.length ? { ...view, older } : view];
   });
   return counted.some(({ holder }) => holder) ? counted : views;

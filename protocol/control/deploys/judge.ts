@@ -7,7 +7,6 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { scheduleEvaluation } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hlcOfStamp, hlcWall } from '../../base/time.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
@@ -37,14 +36,19 @@ const PAUSE_PER_TASK_MS = 2;
 /** Without a health check, even a container that crashes at once is healthy for a moment. */
 const MIN_SERVED_MS = 1_000;
 
+/** Returns when a look that fell into the pause is made up for. It needs no evaluation of any service. */
+export const judgeDueAt = ({ order: { judging } }: State): Millis =>
+  judging.isPutOff ? judging.nextAt : Number.POSITIVE_INFINITY;
+
 export function judgeDeploys(state: State): void {
   const { judging } = state.order;
-  const [first] = judging.services;
+  judging.isPutOff = false;
   // The services must have been read again since their last change.
   if (state.dirty.all || state.dirty.services.size > 0) return;
   // Rows of a newer command may be on their way to a host that has just started.
-  if (!first || !state.local.isReady || state.identity.role !== 'operator') return;
-  if (state.now < judging.nextAt) return scheduleEvaluation(state, first, judging.nextAt);
+  if (judging.services.size === 0 || !state.local.isReady || state.identity.role !== 'operator') return;
+  judging.isPutOff = state.now < judging.nextAt;
+  if (judging.isPutOff) return;
   const services = [...judging.services].flatMap((id) => state.services.get(id) ?? []);
   const pending = services.filter(
     (one) => one.releases.some(isOpen) || overruledUndo(one) || putBackRelease(state, one),

@@ -3,7 +3,6 @@
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { hasHostFor } from '../../auction/slots/fallback.ts';
 import { hasRolledBackSlot, isStateful, updateFailures } from '../../auction/slots/rollout-rows.ts';
-import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -16,7 +15,7 @@ import type { Service } from '../../model/services/read.ts';
 import { hasBegun } from '../../model/services/releases/record.ts';
 import { specOfVersion } from '../../model/services/releases/setup.ts';
 import { wayBack } from '../../model/services/releases/way-back.ts';
-import { anonymousVolumesOf, mayHoldData } from '../../model/volumes/anonymous.ts';
+import { hasAnonymousData } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { takesPlaceOf } from '../../model/volumes/successors.ts';
 import { servingClaims } from '../../network/domains/served.ts';
@@ -109,9 +108,7 @@ function isSameApp(one: ServiceSpec, other: ServiceSpec): boolean {
  */
 export function mayHoldDataOf(state: State, successor: Service, old: Service): boolean {
   if (!takesPlaceOf(successor.spec, old.spec, old.stack ?? '')) return false;
-  const hasAnonymous = specifiedSlots(state, successor).some((slot) =>
-    anonymousVolumesOf(state, slot).some(mayHoldData),
-  );
+  const hasAnonymous = hasAnonymousData(state, successor);
   if (hasFailedEarly(state, successor))
     return (
       state.order.judging.served.has(successor.id) &&

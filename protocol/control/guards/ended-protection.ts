@@ -15,6 +15,7 @@ import { backupSettingsOf } from '../../model/services/backups.ts';
 import { isOneOff } from '../../model/services/read.ts';
 import { allAnonymousVolumes, excludedNameOf } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
+import { mayHaveData } from '../../model/volumes/removed-folders.ts';
 import { hasDomainRule, nonRedirectRoutes } from '../../network/domains/access/names.ts';
 import { protectsPath } from '../../network/domains/access/sites.ts';
 import { backupPlanName, backupPlans } from '../../views/backups/plans.ts';
@@ -25,7 +26,6 @@ import {
   specsAfterChange,
   unprefixedFaultsPerService,
 } from './change.ts';
-import { mayHaveData } from './lost-mount.ts';
 
 export const endedProtectionGuard: ChangeGuard = (state, change) => {
   const before = [...change.services.flatMap(({ held }) => held ?? []), ...(change.removed ?? [])];

@@ -9,8 +9,8 @@ import { fileMountPlans } from '../../model/files/uses.ts';
 import { checkedMountsOf, isAnonymousMount, type SpecMount } from '../../model/services/options/mounts.ts';
 import { hasJobMode, type Service } from '../../model/services/read.ts';
 import { isScratchPath } from '../../model/volumes/anonymous.ts';
-import { volumeExists } from '../../model/volumes/home.ts';
-import { allSourcesOf, multiHostSourcesOf, replicaVolumeName } from '../../model/volumes/of-slot.ts';
+import { allSourcesOf } from '../../model/volumes/of-slot.ts';
+import { mayHaveData } from '../../model/volumes/removed-folders.ts';
 import { activeClaims } from '../../network/domains/served.ts';
 import { sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hiddenWritesText } from '../../views/queries/hidden-writes.ts';
@@ -30,10 +30,6 @@ export const namedMountsOf = ({ TaskTemplate }: ServiceSpec): NamedMount[] =>
     const subpath = (mount.Type === 'volume' && mount.VolumeOptions?.Subpath) || '';
     return { source: mount.Source, target: cleanPath(mount.Target), subpath };
   });
-
-/** The mesh has no record of a volume that several hosts write at once. */
-export const mayHaveData = (state: State, spec: ServiceSpec, source: string): boolean =>
-  volumeExists(state, replicaVolumeName(source, 1)) || multiHostSourcesOf(spec).includes(source);
 
 export const mountsWithData = (state: State, { spec }: Service): NamedMount[] =>
   namedMountsOf(spec)

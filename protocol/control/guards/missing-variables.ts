@@ -48,7 +48,7 @@ function missingOf(
   { unset, entries }: ServiceVariables,
 ): string[] {
   if (unset.length === 0 || describeSpecChanges(held.spec, spec).length === 0) return [];
-  const stored = setVariablesOf(state, held);
+  const stored = setVariablesOf(state, held)?.names;
   const changed = changedEntries(held, spec).filter(({ next = '' }) => !(stored && hasValue(next)));
   const fed = entries.filter(({ around }) => changed.some(({ entry }) => fits(entry, around)));
   const losesEntry = changed.some(({ next }) => next === undefined);
@@ -67,6 +67,28 @@ function missingMessages(service: string, missing: readonly string[]): string[] 
         `${service} would lose the variables of ${name}, which is missing here: add that file, or leave it empty to give them up`,
     );
   return [...(names.length > 0 ? [ofNames] : []), ...ofFiles];
+}
+
+/**
+ * Finds the lines that this copy of an env file lacks, if the running version came from another copy. A line
+ * that has left the same copy, or a file that git tracks, is an edit.
+ */
+function missingLineMessages(
+  state: State,
+  held: Service,
+  spec: ServiceSpec,
+  { untrackedFiles = [] }: ServiceVariables,
+): string[] {
+  const lost = changedEntries(held, spec).flatMap(({ entry, next }) =>
+    next === undefined ? nameOf(entry) : [],
+  );
+  const former = setVariablesOf(state, held)?.files ?? [];
+  return untrackedFiles.flatMap(({ path, copy }) => {
+    const other = former.find((one) => one.path === path && one.copy !== copy);
+    const names = other?.names.filter((name) => lost.includes(name)) ?? [];
+    if (names.length === 0) return [];
+    return `${spec.Name} would lose ${names.join(', ')}, which it has from somebody else's ${path}: add what is missing to your copy, or write \`${names[0]}=\` there to give a value up`;
+  });
 }
 
 /**
@@ -90,7 +112,9 @@ export const missingVariablesGuard: ChangeGuard = (state, change) =>
     const project = change.facts?.project;
     if (!held || !project) return null;
     const variables = project.variables?.[spec.Name];
-    return variables
-      ? missingMessages(spec.Name, missingOf(state, held, spec, variables))
-      : emptiedMessage(held, spec, change.origin === 'docker');
+    if (!variables) return emptiedMessage(held, spec, change.origin === 'docker');
+    return [
+      ...missingMessages(spec.Name, missingOf(state, held, spec, variables)),
+      ...missingLineMessages(state, held, spec, variables),
+    ];
   });

@@ -26,7 +26,7 @@ import { storedGrants } from '../../views/queries/grants.ts';
 import { type Change, specsAfterChange, untouchedServices } from './change.ts';
 
 /** Without `spec`, a deployer has dropped the route, and only its grant remembers the rule. */
-type FormerRoute = Omit<RouteWithRule, 'spec'> & Partial<RouteWithRule>;
+export type FormerRoute = Omit<RouteWithRule, 'spec'> & Partial<RouteWithRule>;
 
 export interface NewlyPublicPath {
   /** includes the domain */
@@ -38,10 +38,9 @@ export interface NewlyPublicPath {
   canStayClosed: boolean;
 }
 
-function droppedRoutes(state: State, served: readonly RouteWithRule[]): FormerRoute[] {
-  const keys = new Set(served.map(routeKey));
-  return storedGrants(state)
-    .filter((grant) => ruleUnlessPublic(grant.access) !== undefined && !keys.has(bareGrantName(grant)))
+export const privateRoutesOfGrants = (grants: ReturnType<typeof storedGrants>): FormerRoute[] =>
+  grants
+    .filter(({ access }) => ruleUnlessPublic(access) !== undefined)
     .flatMap(({ name, stack, access }) =>
       routesInLabel(name).map((route) => ({
         ...route,
@@ -49,6 +48,10 @@ function droppedRoutes(state: State, served: readonly RouteWithRule[]): FormerRo
         lock: ownRuleOf({ path: route.path, lock: accessRuleFromText(access) }),
       })),
     );
+
+function droppedRoutes(state: State, served: readonly RouteWithRule[]): FormerRoute[] {
+  const keys = new Set(served.map(routeKey));
+  return privateRoutesOfGrants(storedGrants(state).filter((grant) => !keys.has(bareGrantName(grant))));
 }
 
 /** Lists the paths under `names` at which access can change: those that a route or its `only` names. */

@@ -21,10 +21,13 @@ const keepsOwnRule = ({ former, heir }: NewlyPublicPath): boolean =>
   heir.lock !== undefined &&
   accessRuleText(former.spec) === accessRuleText(heir.spec);
 
+export const unclosedPrivatePaths = (state: State, change: Change): NewlyPublicPath[] =>
+  changedPrivatePaths(state, change).filter(
+    (opened) => !staysClosed(change, opened) && !keepsOwnRule(opened),
+  );
+
 export const privatePathGuard: ChangeGuard = (state, change) =>
-  changedPrivatePaths(state, change)
-    .filter((opened) => !staysClosed(change, opened) && !keepsOwnRule(opened))
-    .map(({ path, heir: { spec } }) => ({
-      ...failure('BAD_SPEC', `${path} is private, but ${spec.Name} would then answer it for everybody`),
-      service: spec.Name,
-    }));
+  unclosedPrivatePaths(state, change).map(({ path, heir: { spec } }) => ({
+    ...failure('BAD_SPEC', `${path} is private, but ${spec.Name} would then answer it for everybody`),
+    service: spec.Name,
+  }));

@@ -11,6 +11,7 @@ import { volumeExists } from '../../model/volumes/home.ts';
 import { allSourcesOf } from '../../model/volumes/of-slot.ts';
 import {
   lastWrittenBy,
+  mayHaveData,
   removedFolders,
   writableMountsOf,
   writtenMountsOf,
@@ -25,7 +26,7 @@ import {
   safeguardsOf,
 } from '../../views/queries/fallback-data.ts';
 import { type Change, type ChangeGuard, specsAfterChange, unprefixedFaultsPerService } from './change.ts';
-import { mayHaveData, mountsWithData, namedMountsOf, replacedVersions, writesNoMore } from './lost-mount.ts';
+import { mountsWithData, namedMountsOf, replacedVersions, writesNoMore } from './lost-mount.ts';
 import { keepVolumeAdvice, renamedFrom } from './other-folder.ts';
 import { stepsBeforeReturn } from './return-steps.ts';
 import { describeTaskVolumes } from './task-volumes.ts';

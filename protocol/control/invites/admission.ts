@@ -19,11 +19,17 @@ const signedBytes = ({ identity }: State, host: HostId): Uint8Array =>
 export const signAdmission = (state: State, host: HostId): Uint8Array =>
   new Uint8Array([...state.crypto.publicKey, ...state.crypto.sign(signedBytes(state, host))]);
 
-/** True if a host that is a member here has signed this admission for `host`. */
-export function isAdmissionFor(state: State, host: HostId, admission: Uint8Array): boolean {
+/** True if a host that is a member here, or one of `others`, has signed this admission for `host`. */
+export function isAdmissionFor(
+  state: State,
+  host: HostId,
+  admission: Uint8Array,
+  others: readonly HostId[] = [],
+): boolean {
   const { crypto, gossip } = state;
   const key = admission.subarray(0, KEY_BYTES);
   const by = keyId(key, crypto.hash);
-  if (!gossip.members.has(by) || isRevoked(state, by)) return false;
+  const isKnown = gossip.members.has(by) || others.includes(by);
+  if (!isKnown || isRevoked(state, by)) return false;
   return crypto.verify(key, signedBytes(state, host), admission.subarray(KEY_BYTES));
 }

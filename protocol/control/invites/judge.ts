@@ -1,12 +1,14 @@
 /** Decides whether a host that shows a valid chain of certificates may connect (rules T6, T10, T11). */
 
 import { CURRENT_SHOAL_RELEASE } from '../../base/formats/releases.ts';
+import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameBytes } from '../../base/wire/same.ts';
 import { meshLevel, RELEASE_LEVEL } from '../../membership/verdict/level.ts';
 import { hostBody, hostName } from '../../membership/verdict/view.ts';
-import type { InviteRecord } from '../../model/objects/types/invite.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { type InviteRecord, inviteListType } from '../../model/objects/types/invite.ts';
 import { hasServiceOrObjectRows } from '../../model/services/rows.ts';
 import { decodeChain, formatDuration, type MeshCertificate } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
@@ -24,6 +26,8 @@ interface Evidence {
   admitted?: readonly InviteUse[];
   /** the level of the host's release */
   level?: number;
+  /** true if this host has dialled the other at an address of its own invite, or at a seed */
+  isNamed?: boolean;
 }
 
 /** Returns one line on why the chain's host may not connect, or null. `wall` is this host's clock. */
@@ -31,7 +35,7 @@ export function whyNotAdmitted(
   state: State,
   chain: readonly MeshCertificate[],
   wall: Millis,
-  { admissions = [], admitted = [], level = RELEASE_LEVEL }: Evidence = {},
+  { admissions = [], admitted = [], level = RELEASE_LEVEL, isNamed = false }: Evidence = {},
 ): string | null {
   const { crypto, gossip, identity } = state;
   const [leaf, first, ownFirst] = [chain[0], chain.at(-1), decodeChain(identity.chain).at(-1)];
@@ -41,19 +45,44 @@ export function whyNotAdmitted(
   if (gossip.members.has(host) && !hostBody(state, host)?.withdrawn) return null;
   if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
     return 'its certificate does not chain to the first host of this mesh: join with an invite';
-  if (!canJudgeJoins(state)) return null;
+  const canCheck = canCheckInvite(state, chain);
+  const isSource = !canCheck && ((isNamed && !canJudgeJoins(state)) || isVouchedFor(state, host, admissions));
   // An admission replaces the invite. Otherwise a host that was away would refuse all hosts that have joined
   // meanwhile.
-  const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
+  const hasAdmission = isSource || admissions.some((admission) => isAdmissionFor(state, host, admission));
   // As a member, that host would stop all deploys (rule K6).
   if (!hasAdmission && level < meshLevel(state))
     return `${INVITE_REFUSAL_PREFIX}is for a mesh with a newer release of shoal: install ${CURRENT_SHOAL_RELEASE} on this host, and join again`;
-  return faultOfChain(
-    state,
-    inviteUsesIn(chain, crypto.hash),
-    wall,
-    allInviteUses(state, admitted),
-    hasAdmission,
+  const uses = inviteUsesIn(chain, crypto.hash);
+  const fault = faultOfChain(state, uses, wall, allInviteUses(state, admitted), hasAdmission);
+  if (fault !== null || canCheck || hasAdmission) return fault;
+  const name = hostName(state, state.self).slice(0, 64);
+  return `${name} cannot check this invite before it has synced with another member: try again, give its agent a --seed that leads to a member, or create a new invite on ${name}`;
+}
+
+/** Lists the hosts in this host's chain of certificates, from its inviter to the first host. */
+const ownInviters = ({ identity, crypto }: State): HostId[] =>
+  decodeChain(identity.chain)
+    .filter(({ kind }, place) => kind === 'host' && place > 0)
+    .map(({ subject }) => keyId(subject, crypto.hash));
+
+/** Recognizes the members from which an empty store may be filled, by this host's certificates alone. */
+function isVouchedFor(state: State, host: HostId, admissions: readonly Uint8Array[]): boolean {
+  const inviters = ownInviters(state);
+  return inviters.includes(host) || admissions.some((one) => isAdmissionFor(state, host, one, inviters));
+}
+
+/**
+ * True if this host would know of the invite's uses and of its removal: it has the other members' rows, or
+ * the invite is younger than its store. So a host that is alone admits hosts by its new invites.
+ */
+export function canCheckInvite(state: State, chain: readonly MeshCertificate[]): boolean {
+  const { hasPast, synced, members } = state.gossip;
+  const knowsOthers = members.keys().some((host) => host !== state.self);
+  if ((hasPast || synced) && knowsOthers && canJudgeJoins(state)) return true;
+  const recorded = loadObjects(state, inviteListType).flatMap(({ value }) => value ?? []);
+  return inviteUsesIn(chain, state.crypto.hash).some(({ invite }) =>
+    recorded.some(({ id }) => id === invite.id),
   );
 }
 
@@ -91,14 +120,11 @@ function faultOf(state: State, invite: InviteRecord, wall: Millis, used: number)
   return uses !== undefined && used >= uses ? `was for ${hostCountText(uses)}, and is used up` : null;
 }
 
-/**
- * False while this host's store is new or lost, and lacks the members. Most members' invites have expired, so
- * this host would refuse them all.
- */
-export function canJudgeJoins({ gossip, identity, crypto, table }: State): boolean {
-  const inviters = decodeChain(identity.chain).filter(({ kind }, place) => kind === 'host' && place > 0);
-  if (inviters.length > 0)
-    return inviters.some(({ subject }) => gossip.members.has(keyId(subject, crypto.hash)));
+/** False while this host's store is new or lost, and lacks the members. */
+export function canJudgeJoins(state: State): boolean {
+  const { gossip, self, table } = state;
+  const inviters = ownInviters(state);
+  if (inviters.length > 0) return inviters.some((host) => gossip.members.has(host));
   // The first host has no inviter to look for. But each invite that it has created has left a row.
-  return [...gossip.members.keys()].some((host) => host !== identity.self) || hasServiceOrObjectRows(table);
+  return [...gossip.members.keys()].some((host) => host !== self) || hasServiceOrObjectRows(table);
 }

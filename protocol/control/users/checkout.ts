@@ -5,35 +5,70 @@
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
-import { cleanPath } from '../../base/formats/folder.ts';
+import { cleanPath, isBindPath } from '../../base/formats/folder.ts';
 import { READS_FOLDERS_LABEL, SELINUX_LABEL } from '../../base/formats/labels.ts';
 import { isStackOfUser } from '../../base/formats/rights.ts';
 import type { Command, DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { list, object, text } from '../../base/wire/shape.ts';
 import { unpackFolder } from '../../model/files/folder.ts';
 import { DEFAULT_FILE_MODE, type FileUse, fileUses } from '../../model/files/uses.ts';
 import { readFileContent, type StoredFileContent } from '../../model/objects/files/content.ts';
+import { readDeployFact, WRITTEN_PATHS_GROUP } from '../../model/services/deploy-facts.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
-import { withSpecLabels } from '../../model/services/write.ts';
+import { withSpecLabels, writeGroup } from '../../model/services/write.ts';
 import { specsChangedBy } from '../../model/volumes/search.ts';
+import { rowSizeFault } from '../../rows/records/write.ts';
 import { latestSpec } from './grants.ts';
 import { whyAdminOnly } from './host-access.ts';
 
-type Checkout = ReadonlyMap<string, string>;
+/** How the deployer's file writes each of its paths, and the relative paths behind the stored ones. */
+interface Checkout {
+  given: ReadonlyMap<string, string>;
+  stored: readonly { path: string; tail: string }[];
+}
 type Bytes = Pick<StoredFileContent, 'bytes' | 'isFolder'>;
 
 const OWNER = 0o7700;
 const OWNER_WRITES = 0o200;
 const OTHERS_READ = 0o004;
 
+const writtenPathsOf = ({ table }: State, id: string): Checkout['stored'] =>
+  readDeployFact(table, id, WRITTEN_PATHS_GROUP, list(object({ path: text(4_096), tail: text(4_096) }))) ??
+  [];
+
+/** A path that begins with `$PWD` is absolute, and only its last part is sure to lie below the folder. */
+const tailOf = (written: string): string => cleanPath(written.replace(/^~|^\/.*\/(?=.)/, ''));
+
+/** Remembers the relative paths of a file, since a stored path does not show where its project ends. */
+export function storeWrittenPaths(
+  state: State,
+  id: string,
+  { spec }: { spec: ServiceSpec },
+  { checkout = {} }: DeployCommand,
+): void {
+  const before = writtenPathsOf(state, id);
+  const value = rawMountsOf(spec).flatMap((mount) => {
+    if (mount.Type !== 'bind') return [];
+    const path = mount.Source;
+    const written = checkout[path];
+    if (written === undefined) return before.find((one) => one.path === path) ?? [];
+    return isBindPath(written) ? [] : { path, tail: tailOf(written) };
+  });
+  const body = { writes: Number.MAX_SAFE_INTEGER, value };
+  if (!sameValue(value, before) && !rowSizeFault(state.config.tunables, WRITTEN_PATHS_GROUP, body))
+    writeGroup(state, id, WRITTEN_PATHS_GROUP, value);
+}
+
 /** True if the compose file would give the stored path in another folder. */
 function isSamePath(checkout: Checkout, given: string, stored: string): boolean {
-  const written = checkout.get(given);
+  const written = checkout.given.get(given);
   if (written === undefined || given === stored) return given === stored;
-  // A path that begins with `$PWD` is absolute, and only its last part is sure to lie below the folder.
-  const tail = cleanPath(written.replace(/^~|^\/.*\/(?=.)/, ''));
+  const tail = tailOf(written);
+  const known = checkout.stored.find(({ path }) => path === stored);
+  if (known && !isBindPath(written)) return tail === known.tail;
   return tail === '/' || stored.endsWith(tail);
 }
 
@@ -106,7 +141,7 @@ function pairUses(given: ServiceSpec, stored: ServiceSpec): [FileUse, FileUse][]
 function storedParts(state: State, user: User, command: DeployCommand): Partial<DeployCommand> {
   const specs = specsChangedBy(state, command);
   if (!isStackOfUser(user, command.stack) || specs.length < command.services.length) return {};
-  const checkout = new Map(Object.entries(command.checkout ?? {}));
+  const written = new Map(Object.entries(command.checkout ?? {}));
   const pairs: [FileUse, FileUse][] = [];
   const services = command.services.map((given) => {
     const held = serviceNamed(state, given.Name);
@@ -116,7 +151,7 @@ function storedParts(state: State, user: User, command: DeployCommand): Partial<
     pairs.push(...own);
     const { Configs, Secrets } = stored.TaskTemplate.ContainerSpec;
     const spec = own.length > 0 ? withContainer(given, { Configs, Secrets }) : given;
-    return withStoredPaths(checkout, spec, stored);
+    return withStoredPaths({ given: written, stored: writtenPathsOf(state, held.id) }, spec, stored);
   });
   const files = (command.files ?? []).flatMap((file) => {
     const [, held] = pairs.find(([use]) => isFile(use, file)) ?? [];

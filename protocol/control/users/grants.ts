@@ -68,6 +68,12 @@ export function withCurrentAccessRules(state: State, stack: string, grants: Stor
   });
 }
 
+/** Lists what was revoked from the stack, or from the patterns that match it. */
+export const revocationsFor = (state: State, stack: string): string[] =>
+  loadObjects(state, stackGrantsType).flatMap(({ name, value }) =>
+    matchesStack(name, stack) ? (value?.revoked ?? []) : [],
+  );
+
 /** Adds the grants of the patterns that match the stack. */
 export const effectiveGrants = (state: State, stack: string): StoredGrant[] => [
   ...ownStackGrants(state, stack),

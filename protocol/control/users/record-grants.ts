@@ -1,5 +1,6 @@
 /** Keeps the grants of a stack in step with what admins do to its services (rule A10). */
 
+import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { User } from '../../base/contract/rights.ts';
 import {
@@ -12,8 +13,14 @@ import {
 import { isStackOfUser, restrictedUser } from '../../base/formats/rights.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
+import { readIfValid } from '../../base/wire/shape.ts';
 import { deleteObject, loadObject, saveObject } from '../../model/objects/store.ts';
-import { type StoredGrant, stackGrantsType } from '../../model/objects/types/stack-grants.ts';
+import {
+  MAX_REVOKED_GRANTS,
+  type StackGrants,
+  type StoredGrant,
+  stackGrantsType,
+} from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { readService } from '../../model/services/read.ts';
 import { isServiceOrObjectRow } from '../../model/services/rows.ts';
@@ -25,22 +32,49 @@ import {
   latestSpec,
   ownStackGrants,
   remainingServices,
+  revocationsFor,
   withCurrentAccessRules,
 } from './grants.ts';
 import { grantObstacles } from './obstacles.ts';
 import { isDomainAllowedForUser } from './shared-resources.ts';
 
+const ownRevocations = (state: State, stack: string): string[] =>
+  loadObject(state, stackGrantsType, stack)?.revoked ?? [];
+
+/** Writes the record of a stack, which keeps its earlier revocations. */
+export function saveGrants(
+  state: State,
+  stack: string,
+  { grants, revoked = [] }: StackGrants,
+): Failure | null {
+  const earlier = ownRevocations(state, stack).filter((subject) => !revoked.includes(subject));
+  const all = [...earlier, ...revoked].slice(-MAX_REVOKED_GRANTS);
+  return saveObject(state, stackGrantsType, stack, { grants, ...(all.length > 0 && { revoked: all }) });
+}
+
+/** Stores the record of a backup. Whatever was revoked here keeps its present grants. */
+export function restoreGrants(state: State, stack: string, value: unknown): Failure | null {
+  const saved = readIfValid(stackGrantsType.shape, value, '');
+  const held = loadObject(state, stackGrantsType, stack);
+  if (!saved || !held?.revoked) return saveObject<unknown>(state, stackGrantsType, stack, value);
+  const isRevoked = (one: StoredGrant) => held.revoked?.includes(grantSubject(one));
+  const grants = [...saved.grants.filter((one) => !isRevoked(one)), ...held.grants.filter(isRevoked)];
+  return saveGrants(state, stack, { ...saved, grants });
+}
+
 /**
  * An empty record stays while the stack has services, since what they have would otherwise count as granted.
+ * It also stays for its revocations.
  */
 export function storeGrants(state: State, stack: string, all: StoredGrant[], { services } = state): void {
-  if (all.length === 0 && [...services.values()].every((one) => one.stack !== stack)) {
+  const isEmpty = all.length === 0 && ownRevocations(state, stack).length === 0;
+  if (isEmpty && [...services.values()].every((one) => one.stack !== stack)) {
     deleteObject(state, stackGrantsType, stack);
     return;
   }
   // Only ranges of ports can fill a row, so they are the first to be left out.
   let grants = all.toSorted((a, b) => Number(a.kind === 'port') - Number(b.kind === 'port'));
-  while (saveObject(state, stackGrantsType, stack, { grants }) && grants.length > 0)
+  while (saveGrants(state, stack, { grants }) && grants.length > 0)
     grants = grants.slice(0, Math.floor(grants.length * 0.9));
 }
 
@@ -63,7 +97,10 @@ function restoredGrants(before: State, after: State, stack: string): StoredGrant
   const isOfUser = (one: StoredGrant): boolean =>
     one.kind === 'domain' &&
     users.some((user) => isDomainAllowedForUser(user, bareGrantName(one).replace(/\/.*/, '')));
-  const added = missingIn(grantsInUse(before, stack), grantsInUse(after, stack));
+  const revoked = revocationsFor(before, stack);
+  const added = missingIn(grantsInUse(before, stack), grantsInUse(after, stack)).filter(
+    (one) => !revoked.includes(grantSubject(one)),
+  );
   return added.filter((one) => !isOfUser(one) && !held.some((other) => grantCovers(other, one)));
 }
 
@@ -124,7 +161,10 @@ export function prepareGrantRecord(state: State, command: Command): (answer: unk
     }
     for (const stack of stacks) {
       if (stack === null) continue;
-      if (!user && !loadObject(state, stackGrantsType, stack)) continue;
+      // Without a record, all that a restore brings back counts as granted.
+      const isLimited =
+        command.command === 'deploy' && command.exact && revocationsFor(state, stack).length > 0;
+      if (!user && !isLimited && !loadObject(state, stackGrantsType, stack)) continue;
       const grants = user
         ? withCurrentAccessRules(after, stack, ownStackGrants(before, stack))
         : uniqueGrants(afterAdmin(before, after, stack, command));

@@ -8,6 +8,7 @@ import { acmeAccountType } from './types/account.ts';
 import { alertPauseType } from './types/alert-pause.ts';
 import { backedUpReleasesType } from './types/backed-up-releases.ts';
 import { backupRequestType } from './types/backup-request.ts';
+import { begunRestoreType } from './types/begun-restore.ts';
 import { certificateType } from './types/certificate.ts';
 import { acmeThumbprintType } from './types/challenge.ts';
 import { configType } from './types/config.ts';
@@ -66,6 +67,7 @@ export const OBJECT_TYPES: ObjectType[] = [
   drillResultType,
   failoverType,
   dataRewindsType,
+  begunRestoreType,
   abandonedCopyType,
   removedFoldersType,
   removedJobsType,

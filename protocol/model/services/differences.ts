@@ -4,12 +4,12 @@ import type { SpecDifference } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { looksSecret, REDACTED_TEXT } from '../../base/formats/passwords.ts';
 import { compareByKey } from '../../base/formats/state.ts';
+import { isPrivateLabel, replaceValues } from '../../base/formats/values.ts';
 import { elideMiddle } from '../../base/text/shorten.ts';
 import { withoutPrivate } from '../../base/words/differences.ts';
 import { fileChange, specKeyInWords } from './changes.ts';
 import { type ChangedKey, changedKeys, compareSpecs } from './compare.ts';
 import { isPlainObject } from './parts.ts';
-import { isPrivateLabel, replaceValues } from './values.ts';
 
 const MAX_VALUE = 200;
 const COMMANDS = ['Args', 'Command', 'Test'];

@@ -2,6 +2,7 @@
  * The names of the variables that were set when a service's compose file was deployed. No value is stored.
  */
 
+import type { ServiceVariables, UntrackedEnvFile } from '../../base/contract/partial-deploy.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { hashText } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
@@ -12,37 +13,56 @@ import { readDeployFact, SET_VARIABLES_GROUP } from './deploy-facts.ts';
 import type { Service } from './read.ts';
 import { writeGroup } from './write.ts';
 
+const files = optional(list(object({ path: text(4_096), copy: text(20), names: list(text()) })));
+
 const shape = object({
   names: list(text()),
+  /** the env files that git does not track */
+  files,
   /** the names of the version before, which count again if the deploy is undone or rolled back */
-  before: optional(object({ version: text(20), names: list(text()) })),
+  before: optional(object({ version: text(20), names: list(text()), files })),
+});
+
+interface SetVariables {
+  names: string[];
+  files?: UntrackedEnvFile[];
+}
+
+const setVariables = (names: readonly string[], files: UntrackedEnvFile[] | undefined): SetVariables => ({
+  names: [...names],
+  ...(files && { files }),
 });
 
 const versionOf = ({ TaskTemplate }: ServiceSpec): string =>
   hashText(JSON.stringify(TaskTemplate.ContainerSpec), 10);
 
 /** Undefined if no deploy has stored them, as under 0.8. */
-export function setVariablesOf({ table }: State, { id, spec }: Service): string[] | undefined {
+export function setVariablesOf({ table }: State, { id, spec }: Service): SetVariables | undefined {
   const stored = readDeployFact(table, id, SET_VARIABLES_GROUP, shape);
-  return stored?.before?.version === versionOf(spec) ? stored.before.names : stored?.names;
+  const own = stored?.before?.version === versionOf(spec) ? stored.before : stored;
+  return own && setVariables(own.names, own.files);
 }
 
 export function storeSetVariables(
   state: State,
   id: string,
   { held, spec }: { held: Service | undefined; spec: ServiceSpec },
-  names: readonly string[],
+  { set, untrackedFiles }: ServiceVariables,
 ): void {
   const stored = readDeployFact(state.table, id, SET_VARIABLES_GROUP, shape);
   const running = held && setVariablesOf(state, held);
-  if (sameValue(stored?.names, names) && sameValue(running, names)) return;
+  const given = setVariables(set, untrackedFiles);
+  const last = stored && setVariables(stored.names, stored.files);
+  if (sameValue(last, given) && sameValue(running, given)) return;
   const isReplaced =
     held && !sameValue(held.spec.TaskTemplate.ContainerSpec, spec.TaskTemplate.ContainerSpec);
-  const before = isReplaced && running ? { version: versionOf(held.spec), names: running } : undefined;
-  const value = { names: [...names], ...(before && { before }) };
+  const earlier = stored?.before?.version === versionOf(spec) ? undefined : stored?.before;
+  const before = isReplaced ? running && { version: versionOf(held.spec), ...running } : earlier;
+  const value = { ...given, ...(before && { before }) };
   const body = { writes: Number.MAX_SAFE_INTEGER, value };
   while (rowSizeFault(state.config.tunables, SET_VARIABLES_GROUP, body)) {
     if (value.before) delete value.before;
+    else if (value.files) delete value.files;
     else value.names.pop();
   }
   writeGroup(state, id, SET_VARIABLES_GROUP, value);

@@ -240,7 +240,7 @@ function settingsOf(spec: ServiceSpec): Map<string, Keep> {
 }
 
 /** Only `docker stack deploy` writes `Privileges` without content, and later deploys keep that. */
-export const isCreatedByStackDeploy = (spec: ServiceSpec): boolean =>
+const isCreatedByStackDeploy = (spec: ServiceSpec): boolean =>
   containerOf(spec)['Privileges'] !== undefined && !hasPrivileges(spec);
 
 /** Names the settings that `shoal deploy` has stored. Without a record, the service's creator has set all. */

@@ -9,6 +9,8 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
 import { anonymousCopyEntries, entriesOf } from '../../rows/records/table.ts';
+import { isGlobal } from '../services/parts.ts';
+import type { Service } from '../services/read.ts';
 import { latestHomeRow } from './home-row.ts';
 
 export interface AnonymousVolumeRecord extends AnonymousVolumeUse {
@@ -107,6 +109,13 @@ export const hasFiles = ({ path, holds }: AnonymousVolumeUse): boolean =>
 
 /** False only if the agent has seen the volume untouched. */
 export const mayHoldData = ({ holds }: AnonymousVolumeUse): boolean => holds !== 'nothing';
+
+/** Lists the slots that may have anonymous volumes. Those of a global service depend on its hosts. */
+export const slotsWithAnonymousVolumes = ({ table }: State, { id, spec, slots }: Service): readonly Slot[] =>
+  isGlobal(spec) ? [...table.unnamedBySlot.keys()].filter((slot) => slotService(slot) === id) : slots;
+
+export const hasAnonymousData = (state: State, service: Service): boolean =>
+  slotsWithAnonymousVolumes(state, service).some((slot) => anonymousVolumesOf(state, slot).some(mayHoldData));
 
 /** Nothing but an operator gives such a volume up. Redis does not count, since it may be a cache. */
 export const holdsDatabase = (one: AnonymousVolumeUse): boolean => DATABASE.test(one.path) && hasFiles(one);

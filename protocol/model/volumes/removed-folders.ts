@@ -2,7 +2,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isBindPath, isPathWithin } from '../../base/formats/folder.ts';
-import { imageRepository } from '../../base/formats/image-name.ts';
+import { digestOf, imageRepository } from '../../base/formats/image-name.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -10,12 +10,12 @@ import { sameValue } from '../../base/wire/same.ts';
 import { loadObject, saveObject } from '../objects/store.ts';
 import { type RemovedFolder, removedFoldersType } from '../objects/types/removed-folders.ts';
 import { serviceNamed } from '../services/find.ts';
-import { specImage } from '../services/image.ts';
+import { isImageOfTag, specImage } from '../services/image.ts';
 import { checkedMountsOf } from '../services/options/mounts.ts';
 import { isGlobal, isOneOff } from '../services/read.ts';
 import { unlistedDataPaths } from './folders.ts';
 import { volumeExists, volumeHome } from './home.ts';
-import { volumeSources, writtenSourcesOf } from './of-slot.ts';
+import { multiHostSourcesOf, replicaVolumeName, volumeSources, writtenSourcesOf } from './of-slot.ts';
 
 const NAME = 'all';
 const MAX_REMEMBERED = 100;
@@ -33,6 +33,24 @@ export const writableMountsOf = ({ TaskTemplate }: ServiceSpec): { path: string;
 export function writtenMountsOf(spec: ServiceSpec): { path: string; target: string }[] {
   const paths = [...writtenSourcesOf(spec), ...unlistedDataPaths(spec)];
   return writableMountsOf(spec).filter(({ path }) => paths.includes(path));
+}
+
+/** The mesh has no record of a volume that several hosts write at once. */
+export const mayHaveData = (state: State, spec: ServiceSpec, source: string): boolean =>
+  volumeExists(state, replicaVolumeName(source, 1)) || multiHostSourcesOf(spec).includes(source);
+
+/** Finds the digest of this tag with which a removed service has last written the data of a new one. */
+export function digestBeforeRemoval(state: State, spec: ServiceSpec, tag: string): string | null {
+  const paths = writtenMountsOf(spec).map(({ path }) => path);
+  const last = removedFolders(state).findLast(
+    ({ path, image }) =>
+      paths.includes(path) && image && isImageOfTag(image, tag) && mayHaveData(state, spec, path),
+  );
+  if (!last?.image) return null;
+  const isTakenOver = [...state.services.values()].some(
+    (one) => isImageOfTag(specImage(one.spec), tag) && writtenSourcesOf(one.spec).includes(last.path),
+  );
+  return isTakenOver ? null : digestOf(last.image);
 }
 
 /** `written` means `path` now. When its service was removed, it meant `old`, whose data was on `home`. */
@@ -101,13 +119,16 @@ export function rememberRemovedFolders(
 ): void {
   const isOutdated = (old: RemovedFolder): boolean =>
     folders.some((one) => (['stack', 'service', 'target'] as const).every((key) => one[key] === old[key]));
-  const before = removedFolders(state);
-  let all = [...before.filter((old) => !isOutdated(old)), ...folders].slice(-MAX_REMEMBERED);
+  let all = [...removedFolders(state).filter((old) => !isOutdated(old)), ...folders].slice(-MAX_REMEMBERED);
   for (const spec of created) {
     const inherited = lastWrittenBy(all, spec, remaining);
     all = all.map((one) => (inherited.includes(one) ? { ...one, service: spec.Name } : one));
   }
-  if (sameValue(all, before)) return;
+  storeRemovedFolders(state, all);
+}
+
+export function storeRemovedFolders(state: State, all: readonly RemovedFolder[]): void {
+  if (sameValue(all, removedFolders(state))) return;
   // A full row loses its oldest folders.
   for (const at of all.keys()) if (saveObject(state, removedFoldersType, NAME, all.slice(at)) === null) break;
 }

@@ -84,6 +84,6 @@ export const reserveClaimAddress = (
 
 /** Lists this host's containers of a service that the engine is starting, each with its slot. */
 export const startingContainerIps = ({ local }: State, service: string): [address: string, slot: Slot][] =>
-  [...local.work.values()].flatMap(({ phase, address, slot }): [string, Slot][] =>
-    phase === 'starting' && address && slotService(slot) === service ? [[address, slot]] : [],
-  );
+  [...local.work.values()]
+    .filter(({ phase, address, slot }) => phase === 'starting' && address && slotService(slot) === service)
+    .map(({ address = '', slot }) => [address, slot]);

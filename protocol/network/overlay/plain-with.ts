@@ -8,6 +8,7 @@ import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import { type LeaseBody, MAX_UNENCRYPTED_PEERS } from '../../rows/records/lease.ts';
 import { isMeshEncryptionOn } from './encrypted.ts';
+import { networksToEncrypt } from './needs-encryption.ts';
 import type { BlockLease, BlockLeases } from './state.ts';
 
 export const allowsUnencrypted = (from: LeaseBody, to: LeaseBody): boolean =>
@@ -29,7 +30,9 @@ export function leaseEncryptionFields(
   const isWaitedFor = (block: IpBlock): boolean => {
     const peer = holders.get(block);
     // A host without a key would never make a handshake.
-    return peer?.wireGuard !== undefined && isPresent(state, peer.host) && !up?.encryptedTo?.includes(block);
+    return (
+      peer?.wireGuard !== undefined && mayStayPlain(state, peer.host) && !up?.encryptedTo?.includes(block)
+    );
   };
   const plain = (lease: BlockLease): IpBlock[] =>
     lease.settled && allowsUnencrypted(lease, own) ? [lease.block] : [];
@@ -37,5 +40,11 @@ export function leaseEncryptionFields(
   return { wireGuard, plainWith: before.filter(isWaitedFor) };
 }
 
-const isPresent = (state: State, host: HostId): boolean =>
-  host !== state.self && !['failed', 'left'].includes(hostState(state, host));
+/**
+ * A failed host may return behind a closed port. But a network that demands encryption can be created while
+ * that host is away, and must not turn plain when it returns.
+ */
+function mayStayPlain(state: State, host: HostId): boolean {
+  if (host === state.self || hostState(state, host) === 'left') return false;
+  return hostState(state, host) !== 'failed' || networksToEncrypt(state).length === 0;
+}

@@ -19,14 +19,13 @@ import { writesDatabaseIn } from '../../model/volumes/sharing.ts';
 import {
   type ClaimBody,
   isHealthy,
+  LATE_CRASH_MS,
   MAX_CLAIM_TEXT,
   MAX_LATE_CRASHES,
   MAX_RECORDED_CRASHES,
 } from '../../rows/records/claim.ts';
 import type { TaskEndKind } from './failures.ts';
 
-/** A crash after this time is reported as `slow-crashes`. */
-const LATE_MS = 30_000;
 /** A host notes its copy of a new volume when it first sees the container, give or take this time. */
 const NOTED_MS = 1_000;
 
@@ -57,7 +56,8 @@ export function lastExitRecord(
     cleanEnds: end.kind === 'ended well' ? cleanEnds + 1 : 0,
     pauseMs: Math.round(end.retryAt - state.now),
     crashes: [...crashes, ...added].slice(-MAX_RECORDED_CRASHES),
-    lateCrashes: end.ranMs < LATE_MS ? lateCrashes : [...lateCrashes, ...added].slice(-MAX_LATE_CRASHES),
+    lateCrashes:
+      end.ranMs < LATE_CRASH_MS ? lateCrashes : [...lateCrashes, ...added].slice(-MAX_LATE_CRASHES),
   };
 }
 

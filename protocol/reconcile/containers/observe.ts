@@ -281,10 +281,13 @@ function onEnded(
   // A command of `shoal run` or a scheduled task is never begun twice (rules D13, J1).
   if (!isOneOff(service) && !service.schedule) {
     const text = 'was stopped so that its volume could be copied';
-    // Its data is about to move or to be replaced, and the container's own files belong to that data.
-    if (seen.isHalted)
-      return restartWithoutFailure(state, service, work, entry, { reason: { kind: 'other-writer', text } });
     const kept = presentContainerRecord(state, work, entry);
+    // A move may yet be cancelled. If the data is replaced, the container's own files go with the old data.
+    if (seen.isHalted)
+      return restartWithoutFailure(state, service, work, entry, {
+        reason: { kind: 'other-writer', text },
+        kept: seen.isHaltedForMove && kept,
+      });
     // Many servers exit with 0 at their stop signal, which does not mean that their work is done.
     const wouldFinish = seen.exitCode === 0 && restartPolicyOf(service.spec)?.Condition === 'on-failure';
     const isBlameless = seen.isHarmedByCheck || (seen.isInterrupted && wouldFinish);

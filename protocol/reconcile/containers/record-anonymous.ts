@@ -178,10 +178,27 @@ function settleSlot(state: State, service: Service, slot: Slot): void {
   if (containers.some((one) => isStarting(state, one))) return;
   recordAll(state, containers);
   const { holder } = viewSlot(state, service, slot);
-  for (const one of anonymousRecordsOf(state, slot))
-    if (one.host === state.self && !one.isFormer && isLeftBehind(state, one, containers, holder))
-      write(state, one.volume, { ...useIn(one), isFormer: true });
+  for (const one of anonymousRecordsOf(state, slot)) {
+    if (one.host !== state.self) continue;
+    const isLeftNow = !one.isFormer && isLeftBehind(state, one, containers, holder);
+    if (!isLeftNow && !one.isFormer) continue;
+    const hasNewFiles = one.holds === 'nothing' && containers.some((user) => hasFilesIn(user, one.volume));
+    if (!isLeftNow && !hasNewFiles) continue;
+    const use: AnonymousVolumeUse = { ...useIn(one), isFormer: true };
+    if (hasNewFiles) {
+      use.holds = 'files';
+      use.isWritten = isMarkedAsWritten(state, one.volume, use.holds) || undefined;
+    }
+    // A replica may start elsewhere without its files (rule D19).
+    const isAlone = service.slots.length === 1;
+    const runsElsewhere = holder !== undefined && holder.row.origin !== state.self;
+    if (use.isWritten && !one.isGivenUp && isAlone && runsElsewhere) use.isMissed = true;
+    write(state, one.volume, use);
+  }
 }
+
+const hasFilesIn = ({ unnamed = [] }: ObservedContainer, volume: string): boolean =>
+  unnamed.some((one) => one.volume === volume && one.holds !== undefined && one.holds !== 'nothing');
 
 function isStarting({ local }: State, { claim, name }: ObservedContainer): boolean {
   const work = local.work.get(claim);

@@ -114,6 +114,8 @@ const MAX_NAME = 200;
 
 export const MAX_RECORDED_CRASHES = 20;
 export const MAX_LATE_CRASHES = 3;
+/** A crash after this time is reported as `slow-crashes`. */
+export const LATE_CRASH_MS = 30_000;
 export const MAX_SET_ASIDE_CONTAINERS = 5;
 /** A program that has shown no sign of being ready counts as starting for this long (rule C70). */
 export const MAX_UNPROVEN_START_MS = 60_000;

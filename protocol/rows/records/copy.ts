@@ -22,13 +22,18 @@ const anonymous = object({
   hasRdb: optional(flag),
   /** a task has written a file; only set while no member is older, since all must agree on it (rule D19) */
   isWritten: optional(flag),
+  /** the task has gone on elsewhere before the mesh knew of these files, and nobody has given them up */
+  isMissed: optional(flag),
   /** the image that has filled it before a task wrote there */
   seededBy: optional(text(4_096)),
   /** the id of that image, while the volume has only its files; only set while no member is older */
   onlyImage: optional(text(200)),
 });
 type Use = ReturnType<typeof anonymous>;
-export type AnonymousVolumeUse = Omit<Use, 'holds' | 'hasRdb' | 'isWritten' | 'seededBy' | 'onlyImage'> &
+export type AnonymousVolumeUse = Omit<
+  Use,
+  'holds' | 'hasRdb' | 'isWritten' | 'isMissed' | 'seededBy' | 'onlyImage'
+> &
   Partial<Use>;
 
 /**

@@ -3,9 +3,7 @@
  * the stack whole, and their standbys and backups are from one point in time (rules D32, D33).
  */
 
-import { candidatesOf, singleTaskRequest } from '../../auction/candidates/candidates.ts';
-import { hasMemoryFor } from '../../auction/candidates/memory.ts';
-import { tasksTiedToVolume } from '../../auction/placement/volume-users.ts';
+import { shortHostsFor, tasksTiedToVolume } from '../../auction/placement/volume-users.ts';
 import { standbySettingsOf, type VolumeSet, volumeSetOf, volumeSetsOf } from '../../auction/standby/sets.ts';
 import { stackWritingSet, writerImageOf } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -91,19 +89,6 @@ export function companionSets(own: StackVolumeSet, all: readonly StackVolumeSet[
   return all.filter((other) => other.image !== own.image && isAlike(other));
 }
 
-/** Lists the hosts that are short of memory or disk for the tasks of a set, unless all hosts are. */
-export function shortHostsFor(state: State, { users }: Pick<VolumeSet, 'users'>): HostId[] {
-  const items = users.map(({ service, slot }) => singleTaskRequest(service, slot));
-  const all = candidatesOf(state);
-  const short = all.filter(
-    (host) =>
-      host.diskPressure > 0 ||
-      host.strain.includes('memory') ||
-      !items.every((item) => hasMemoryFor(host, item)),
-  );
-  return short.length === all.length ? [] : short.map(({ host }) => host);
-}
-
 /**
  * Rates the hosts for a volume that has to change its host: by the other data of its stack there, below 0 if
  * that has the same image, and lowest if the host is short of room. `homeOf` tells where the other volumes
@@ -117,7 +102,7 @@ export function rateByCompanions(
   const stacks = new Set(servicesUsingVolume(state, volume).flatMap(({ stack }) => stack ?? []));
   const sets = [...stacks].flatMap((stack) => stackVolumeSets(state, stack));
   const own = sets.find(({ users }) => users.some(({ names }) => names.includes(volume)));
-  const short = shortHostsFor(state, own ?? { users: tasksTiedToVolume(state, volume) });
+  const short = shortHostsFor(state, own?.users ?? tasksTiedToVolume(state, volume));
   return (host) => {
     if (short.includes(host)) return -2;
     if (!own) return 0;

@@ -18,7 +18,12 @@ import { isOperator } from '../../model/objects/readers.ts';
 import { bindDeviceOf, hasRemoteDriver } from '../../model/services/options/mounts.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { type AnonymousVolumeRecord, excludedNameOf, mayHoldData } from '../../model/volumes/anonymous.ts';
+import {
+  type AnonymousVolumeRecord,
+  excludedNameOf,
+  mayHoldData,
+  slotsWithAnonymousVolumes,
+} from '../../model/volumes/anonymous.ts';
 import { anonymousDataOf, declaredAsData, mountAt } from '../../model/volumes/anonymous-data.ts';
 import { unlistedDataPaths } from '../../model/volumes/folders.ts';
 import { dataCreatedAt } from '../../model/volumes/home.ts';
@@ -114,8 +119,10 @@ export function backupContents(state: State, plan: BackupPlan): Contents {
     else for (const one of found) volumes.set(one.name, one);
   }
   const hosts = [...volumes.values()].map(({ hostId }) => hostId);
+  const anonymousOf = (service: Service): AnonymousVolumeRecord[] =>
+    slotsWithAnonymousVolumes(state, service).flatMap((slot) => anonymousDataOf(state, service, slot));
   for (const service of only === undefined ? services : [])
-    for (const one of service.slots.flatMap((slot) => anonymousDataOf(state, service, slot))) {
+    for (const one of anonymousOf(service)) {
       const why = whyAnonymousLeftOut(state, plan, service, one, hosts);
       const name = `${one.path} of ${one.task}`;
       if (exclude.includes(excludedNameOf(state, one.volume))) leftOut.set(name, 'it is excluded');
@@ -180,12 +187,39 @@ export function unsavedVolume(state: State, name: string, error: string): Absent
   return { ...volume, why: `${describeVolume(volume)} is not saved (${error})${advice}` };
 }
 
-/** Lists the volumes that a backup cannot read now. It saves the others, and then fails. */
-export const absentVolumes = (state: State, plan: BackupPlan): AbsentVolume[] =>
-  backupContents(state, plan).volumes.flatMap((volume) => {
-    const why = whyAbsent(volume);
+/** Lists the tasks that have a `before` or `after` command. `container` is absent unless the task runs. */
+const tasksWithCommands = (state: State, { members }: BackupPlan) =>
+  members.flatMap(({ service, settings: { before, after } }) =>
+    ((before ?? after) === undefined ? [] : desiredSlots(state, service)).map((slot) => {
+      const claim = onceHealthyClaim(state, slot);
+      const [host, container] = [claim?.row.origin, claim?.body.container];
+      return { service, volumes: slotVolumeNames(state, slot), host, container, before, after };
+    }),
+  );
+
+const taskDownText = ({ name }: Service): string =>
+  `a task of ${name} is not running and cannot run the commands of the backup`;
+
+/** Without its commands, a volume could have an old dump. Any replica that mounts it can run them. */
+function whyUnprepared(tasks: ReturnType<typeof tasksWithCommands>, volume: VolumeInfo): string | null {
+  const users = tasks.filter(({ volumes }) => volumes.includes(volume.name));
+  const down = users.find(({ service }) => !users.some((one) => one.service === service && one.container));
+  if (!down) return null;
+  return `${describeVolume(volume)} is not saved, since ${taskDownText(down.service)}`;
+}
+
+/** Lists the volumes that a backup cannot save now. It saves the others, and then fails. */
+export function absentVolumes(
+  state: State,
+  plan: BackupPlan,
+  { volumes } = backupContents(state, plan),
+): AbsentVolume[] {
+  const tasks = tasksWithCommands(state, plan);
+  return volumes.flatMap((volume) => {
+    const why = whyAbsent(volume) ?? whyUnprepared(tasks, volume);
     return why === null ? [] : { ...volume, why };
   });
+}
 
 /** Volumes of one host that a backup holds as of one moment. */
 export interface BackupPart {
@@ -218,11 +252,13 @@ function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, v
 
 /** Splits a backup into its parts, or returns an error message if it cannot be made now. */
 export function backupParts(state: State, plan: BackupPlan): BackupPart[] | string {
-  const { volumes, leftOut } = backupContents(state, plan);
+  const contents = backupContents(state, plan);
+  const { volumes, leftOut } = contents;
   if (plan.kind === 'volume' && volumes.length === 0)
     return `${plan.name} cannot be read, since ${leftOut[0]?.why ?? 'no service mounts it'}`;
   const parts = new Map<string, BackupPart>();
-  const present = volumes.filter((volume) => whyAbsent(volume) === null);
+  const absent = absentVolumes(state, plan, contents).map(({ name }) => name);
+  const present = volumes.filter(({ name }) => !absent.includes(name));
   for (const { name, copies, unnamed } of present) {
     const copy = copies.find(({ isUsed }) => isUsed)!;
     if (plan.isOfMesh && !isOperator(state, copy.hostId))
@@ -237,18 +273,15 @@ export function backupParts(state: State, plan: BackupPlan): BackupPart[] | stri
     if (!unnamed) part.isAnonymous = false;
     parts.set(key, part);
   }
-  for (const { service, settings } of plan.members) {
-    const { before, after } = settings;
-    if (before === undefined && after === undefined) continue;
-    for (const slot of desiredSlots(state, service)) {
-      if (volumes.some((one) => !present.includes(one) && slotVolumeNames(state, slot).includes(one.name)))
-        continue;
-      const claim = onceHealthyClaim(state, slot);
-      const part = claim && parts.get(claim.row.origin);
-      if (!part || !claim.body.container)
-        return `a task of ${service.name} is not running, so the commands of the backup cannot run in it`;
-      part.commands.push({ container: claim.body.container, before, after });
-    }
+  for (const { service, host = '', container, volumes: mounted, before, after } of tasksWithCommands(
+    state,
+    plan,
+  )) {
+    const own = volumes.filter(({ name }) => mounted.includes(name));
+    if (own.length > 0 && !(container && own.some((one) => present.includes(one)))) continue;
+    const part = parts.get(host);
+    if (!part || !container) return taskDownText(service);
+    part.commands.push({ container, before, after });
   }
   return [...parts.values()];
 }

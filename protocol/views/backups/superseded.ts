@@ -5,6 +5,10 @@
 
 import type { ListedBackup } from '../../base/contract/backups.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
+import { hlcWall } from '../../base/time.ts';
+import { objectsNamed } from '../../model/objects/store.ts';
+import { begunRestoreType } from '../../model/objects/types/begun-restore.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { isCopySuperseded } from '../../model/volumes/home.ts';
 import { dataRewindsOf, isDiscardedByRewind } from '../../model/volumes/rewinds.ts';
@@ -36,6 +40,21 @@ export function isLastBackupSuperseded(state: State, plan: BackupPlan): boolean 
   return (
     newest !== undefined && supersededFields(state, backupContents(state, plan).volumes, newest) !== null
   );
+}
+
+/**
+ * Returns why the schedule must not save a stack, or null (rule D36). A person who has started one of its
+ * services since the restore broke off has accepted its data.
+ */
+export function whyHalfRestored(state: State, plan: BackupPlan): string | null {
+  const [begun] = plan.kind === 'stack' ? objectsNamed(state, begunRestoreType, plan.name) : [];
+  if (!begun) return null;
+  const isStillStopped = servicesOfPlan(state, plan).every(
+    ({ stoppedAt }) => stoppedAt !== undefined && stoppedAt <= hlcWall(begun.stamp),
+  );
+  if (!isStillStopped) return null;
+  const start = shoalCommand('start', `stack:${plan.name}`);
+  return `the restore of ${plan.name} has not finished: wait for it or repeat it, or accept the present data with \`${start}\``;
 }
 
 /**

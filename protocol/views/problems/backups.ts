@@ -9,6 +9,7 @@ import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import type { BackupPlan } from '../backups/plans.ts';
 import { repositoryTestStatus } from '../backups/repository-test.ts';
 import { backupStatus } from '../backups/status.ts';
+import { whyHalfRestored } from '../backups/superseded.ts';
 import type { ProblemCheck } from './finding.ts';
 
 /** Another backup into the same repository may hold its lock once or twice. */
@@ -17,8 +18,8 @@ const WARNINGS = 3;
 export const backupProblem: ProblemCheck<BackupPlan> = (state, plan) => {
   const { memory, error, isRunning, isLate } = backupStatus(state, plan);
   const common = { severity: 'warning', command: shoalCommand('backups', 'ls', plan.name) } as const;
-  const held = whyBackupsPaused(state, plan.settings.to);
-  if (isLate && held !== null)
+  const held = isLate ? (whyBackupsPaused(state, plan.settings.to) ?? whyHalfRestored(state, plan)) : null;
+  if (held !== null)
     return {
       ...common,
       kind: 'backup-late',

@@ -18,6 +18,7 @@ import { loadObjects } from '../../model/objects/store.ts';
 import { alertTargetType } from '../../model/objects/types/target.ts';
 import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { allAbandonedWrites } from '../../model/volumes/abandoned.ts';
+import { allAnonymousVolumes } from '../../model/volumes/anonymous.ts';
 import { openStackFailovers } from '../../model/volumes/failovers.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { publicZones } from '../../network/domains/zones/zone.ts';
@@ -51,7 +52,7 @@ import { autoUpdateStuckProblem } from './image-check.ts';
 import { jobFailedProblem } from './job-failed.ts';
 import { lostJobWorkProblem, withOlderDataFirst } from './job-undone.ts';
 import { longSyncPauseProblem } from './long-pause.ts';
-import { lostWritesProblem } from './lost-writes.ts';
+import { lostWritesProblem, missedVolumeProblem } from './lost-writes.ts';
 import { hostMemoryProblem } from './no-memory.ts';
 import { noSpareCapacityCheck } from './no-room.ts';
 import { notListeningProblem } from './not-listening.ts';
@@ -152,6 +153,7 @@ const OF_ZONES = { zone: [publicDnsProblem] };
 const OF_BACKUPS = { backup: [backupProblem] };
 const OF_FAILOVERS = { takeover: [failedOverProblem] };
 const OF_LOST_WRITES = { writes: [lostWritesProblem] };
+const OF_MISSED_VOLUMES = { missed: [missedVolumeProblem] };
 const OF_DRILLS = { drill: [drillFailedProblem] };
 const OF_TARGETS = { target: [alertTargetProblem] };
 
@@ -172,6 +174,17 @@ function findIn<T>(
     return [];
   });
 }
+
+type Find = <T>(topics: Topics<T>, about: T, id: string, subject: Problem['subject']) => Problem[];
+
+const lostWritesProblems = (state: State, find: Find): Problem[] => [
+  ...allAbandonedWrites(state).flatMap((one) =>
+    find(OF_LOST_WRITES, one, `${one.volume}/${one.host}`, { type: 'volume', name: one.volume }),
+  ),
+  ...allAnonymousVolumes(state).flatMap((one) =>
+    one.isMissed ? find(OF_MISSED_VOLUMES, one, one.volume, { type: 'volume', name: one.volume }) : [],
+  ),
+];
 
 export const serviceProblems = (state: State, report: ServiceReport): Problem[] =>
   withStackDomainsAndPorts(
@@ -229,7 +242,7 @@ export function listProblems(
 ): Problem[] {
   const mutes = mutesOf(state);
   const excusedUntil = rebootMutes(state);
-  const find = <T>(topics: Topics<T>, about: T, id: string, subject: Problem['subject']): Problem[] =>
+  const find: Find = (topics, about, id, subject) =>
     findIn(state, topics, about, id, subject).map((found) => {
       const mutedUntil = mutes.get(`${found.kind}:${subject.name}`) ?? excusedUntil(found.kind, id);
       return mutedUntil ? { ...found, mutedUntil } : found;
@@ -278,9 +291,7 @@ export function listProblems(
     ...openStackFailovers(state).flatMap((one) =>
       find(OF_FAILOVERS, one, one.id, { type: 'stack', name: one.stack }),
     ),
-    ...allAbandonedWrites(state).flatMap((one) =>
-      find(OF_LOST_WRITES, one, `${one.volume}/${one.host}`, { type: 'volume', name: one.volume }),
-    ),
+    ...lostWritesProblems(state, find),
     ...scheduledDrills(state).flatMap((one) =>
       find(OF_DRILLS, one, one.name, { type: 'drill', name: one.name }),
     ),

@@ -1,15 +1,19 @@
-/** A host has returned with writes to a copy that an operator has given up meanwhile (rule D5). */
+/** A host has returned with writes to a copy that its task has left meanwhile (rules D5, D19). */
 
 import type { Fix } from '../../base/contract/problems.ts';
+import type { HostId } from '../../base/identity.ts';
+import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc } from '../../base/words/volume-info.ts';
 import { hostArgument, hostName } from '../../membership/verdict/view.ts';
 import { type AbandonedWrites, volumesLeftWith, wasLeftByTask } from '../../model/volumes/abandoned.ts';
-import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { type AnonymousVolumeRecord, anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { keepsAnonymousPath } from '../../model/volumes/anonymous-data.ts';
 import { oldestFailoverDataAt, openStackFailovers } from '../../model/volumes/failovers.ts';
 import { anonymousUseOf, volumeLabel } from '../../model/volumes/of-slot.ts';
+import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
 import { failedOverProblem, revertFix } from './failed-over.ts';
 import type { ProblemCheck } from './finding.ts';
 
@@ -23,18 +27,26 @@ const undoFixes = (state: State, { volume, host }: AbandonedWrites): Fix[] =>
     .flatMap((one) => failedOverProblem(state, one)?.fixes ?? [])
     .filter(({ request }) => request?.body?.['action'] === 'undo');
 
-/** `save`: the command that prints the files of the copy. */
-function wayBack(state: State, writes: AbandonedWrites, save: string): Fix[] {
+const saveCommand = (state: State, volume: string, host: HostId): string =>
+  shoalCommand('volume', 'backup', volume, '--host', hostArgument(state, host));
+
+/** Finds the volume that the task has now in place of this one. */
+const successorOf = (state: State, { slot, path }: AnonymousVolumeUse): AnonymousVolumeRecord | undefined =>
+  anonymousVolumesOf(state, slot).findLast((one) => one.path === path && !one.isFormer);
+
+function copyBackFix(state: State, keptIn: string, host: HostId, into: string): Fix {
+  const { does, loses } = revertFix(keptIn, hostName(state, host));
+  const command = `${saveCommand(state, keptIn, host)} | ${shoalCommand('volume', 'restore', into)}`;
+  return { command, does, loses };
+}
+
+function wayBack(state: State, writes: AbandonedWrites): Fix[] {
   const { volume, host, keptIn } = writes;
   const revert = revertFix(keptIn, hostName(state, host));
   const use = anonymousUseOf(state, volume);
   if (use && wasLeftByTask(state, volume)) {
-    const present = anonymousVolumesOf(state, use.slot).findLast(
-      (one) => one.path === use.path && !one.isFormer,
-    );
-    if (!present) return [];
-    const command = `${save} | ${shoalCommand('volume', 'restore', present.volume)}`;
-    return [{ command, does: revert.does, loses: revert.loses }];
+    const present = successorOf(state, use);
+    return present ? [copyBackFix(state, keptIn, host, present.volume)] : [];
   }
   if (keptIn !== volume) return [revert];
   const command = shoalCommand('volume', 'use', volume, hostArgument(state, host));
@@ -45,7 +57,7 @@ function wayBack(state: State, writes: AbandonedWrites, save: string): Fix[] {
 export const lostWritesProblem: ProblemCheck<AbandonedWrites> = (state, writes) => {
   const { volume, host, at, wroteUntil, keptIn } = writes;
   const name = hostName(state, host);
-  const save = shoalCommand('volume', 'backup', keptIn, '--host', hostArgument(state, host));
+  const save = saveCommand(state, keptIn, host);
   return {
     kind: 'lost-writes',
     severity: 'warning',
@@ -60,7 +72,29 @@ export const lostWritesProblem: ProblemCheck<AbandonedWrites> = (state, writes) 
         loses: null,
         request: { route: 'POST /volumes/:volume/accept', params: { volume } },
       },
-      ...wayBack(state, writes, save),
+      ...wayBack(state, writes),
+    ],
+    command: shoalCommand('volume', 'ls'),
+  };
+};
+
+export const missedVolumeProblem: ProblemCheck<AnonymousVolumeRecord> = (state, missed) => {
+  const { volume, host, task, path, slot } = missed;
+  const service = state.services.get(slotService(slot));
+  if (!service || !keepsAnonymousPath(service.spec, path)) return null;
+  const name = hostName(state, host);
+  const present = successorOf(state, missed);
+  const remove = shoalCommand('volume', 'rm', volume, '--host', hostArgument(state, host));
+  return {
+    kind: 'lost-writes',
+    severity: 'warning',
+    text: `${task} is missing the files that it wrote to ${path} on ${name}`,
+    cause: `it went on at another host before ${name} could report them`,
+    done: `shoal keeps these files in volume ${volume}, and this problem ends when you delete it`,
+    fixes: [
+      fixWithoutCommand(`save the files with \`${saveCommand(state, volume, host)} > FILE\``),
+      ...(present ? [copyBackFix(state, volume, host, present.volume)] : []),
+      { command: remove, does: 'deletes that volume', loses: `the files of ${path} on ${name}` },
     ],
     command: shoalCommand('volume', 'ls'),
   };

@@ -6,7 +6,7 @@ import { WATCH_REQUESTS_HINT } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isStopped, latestReleaseId, type Service } from '../../model/services/read.ts';
-import { domainsOf } from '../../network/domains/routes.ts';
+import { domainsOfService } from '../../network/domains/routes.ts';
 import { httpCheckSettingText, passesHealthCheck } from '../queries/check-advice.ts';
 import { describePageError } from '../queries/front-pages.ts';
 import { frontPageProbeResults } from '../queries/probed.ts';
@@ -22,10 +22,8 @@ function isDown(state: State, service: Service): boolean {
   return !isStopped(service) && running === 0 && desired > 0;
 }
 
-const hasFailingDomain = (state: State, { id }: Service): boolean =>
-  domainsOf(state).some(
-    (one) => one.routes.some(({ service }) => service.id === id) && failingRequestsProblem(state, one),
-  );
+const hasFailingDomain = (state: State, service: Service): boolean =>
+  domainsOfService(state, service).some((one) => failingRequestsProblem(state, one));
 
 export const frontPageErrorProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {
   const failed = frontPageProbeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');

@@ -3,7 +3,6 @@
  * has now.
  */
 
-import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { AutoUpdateInfo } from '../../base/contract/auto-update.ts';
 import { formatInterval } from '../../base/formats/auto-update.ts';
 import type { State } from '../../base/state.ts';
@@ -51,7 +50,7 @@ const minuteText = (ms: number): string => `${isoText(ms).slice(0, -8).replace('
 /** Describes the first update that is under way, or has paused. */
 function updateAmong(state: State, services: readonly Service[]): string | null {
   for (const service of services) {
-    const { update, progress } = updateProgressInfo(state, service, slotViewsOf(state, service));
+    const { update, progress } = updateProgressInfo(state, service);
     if (update !== null) return `${service.name}: ${progress ?? update}`;
   }
   return null;

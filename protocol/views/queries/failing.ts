@@ -3,7 +3,7 @@
 import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
-import { slotViewsOf } from '../../auction/updates/watch.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -16,11 +16,8 @@ import { serviceInfo } from './services.ts';
 import { serviceTasks } from './tasks.ts';
 import { updateProgressInfo } from './update.ts';
 
-const updateOf = (state: State, service: Service) =>
-  updateProgressInfo(state, service, slotViewsOf(state, service)).update;
-
 export const hasUnfinishedUpdate = (state: State, service: Service): boolean =>
-  updateOf(state, service) !== null;
+  updateProgressInfo(state, service).update !== null;
 
 export function isServiceFailing(state: State, service: Service): boolean {
   const { running, desired } = serviceInfo(state, service);
@@ -32,6 +29,20 @@ export function isServiceFailing(state: State, service: Service): boolean {
 /** Lists the services that the deferred removals of this one wait for. */
 export const awaitedServices = (state: State, { deferred }: Service): Service[] =>
   (deferred?.awaits ?? []).flatMap((name) => serviceNamed(state, name) ?? []);
+
+/**
+ * True if the service has deferred removals that wait for another service, which still fails and is not among
+ * `steps`.
+ */
+export function waitsForFailingService(
+  state: State,
+  service: Service,
+  steps: readonly { spec: ServiceSpec }[],
+): boolean {
+  return awaitedServices(state, service)
+    .filter(({ ownName }) => steps.every(({ spec }) => spec.Name !== ownName))
+    .some((other) => isServiceFailing(state, other));
+}
 
 /** No claim tells how long a container ran before a reboot, so an older service may have worked. */
 const MAX_EARLY_MS = 10 * 60_000;

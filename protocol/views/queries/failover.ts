@@ -46,11 +46,14 @@ function hasNoHost(state: State, service: Service, slot: Slot): boolean {
 
 /** Describes the tasks of a service that do not run yet, or still run on the former data. */
 function lateTasks(state: State, service: Service): { text: string; isStuck?: boolean }[] {
-  if (service.schedule || isStopped(service) || isOneOff(service) || isGlobal(service.spec)) return [];
+  if (service.schedule || isStopped(service) || isOneOff(service)) return [];
   return serviceTasks(state, service).flatMap(({ name, slot: index, hostId, host, state: is, message }) => {
     if (is === 'finished' || is === 'stopped') return [];
     const slot = slotOf(service.id, index);
     const text = `${name} is ${is}${message === null ? '' : `: ${message}`}`;
+    // A global service is awaited only on the live hosts that have taken its task.
+    if (isGlobal(service.spec))
+      return is !== 'running' && hostId !== null && liveHosts(state).includes(hostId) ? { text } : [];
     if (is !== 'running') return { text, isStuck: hostId === null && hasNoHost(state, service, slot) };
     const homes = homesOnOtherHosts(state, service, slot, hostId ?? '');
     return homes.length > 0 ? { text: `${name} still runs on ${host}` } : [];

@@ -25,6 +25,8 @@ export interface FileTag {
   stack: string | null;
   /** the service that has this tag already; for a one-off command, its original */
   source: Service | undefined;
+  /** for a new service, the digest with which a removed one has last written its data */
+  removedDigest?: string | null;
   /** what `--pull`, `pull_policy` or automatic updates say */
   wish: 'follow' | 'keep' | undefined;
 }
@@ -59,10 +61,16 @@ export const pinnedServicesWithData = (state: State, services: Iterable<Service>
   );
 
 /** The digest that somebody has last asked for, by a deploy or by `shoal compose pull`. */
-function chosenDigest(state: State, service: Service): string | null {
+export function chosenDigest(state: State, service: Service): string | null {
   const newer = newerImageOf(state, service);
   return newer?.isPulled ? newer.digest : digestOf(latestImageOf(service));
 }
+
+const hasData = (state: State, { source, removedDigest }: FileTag): boolean =>
+  source ? serviceHasData(state, source) : Boolean(removedDigest);
+
+const formerDigest = (state: State, { source, removedDigest = null }: FileTag): string | null =>
+  source ? chosenDigest(state, source) : removedDigest;
 
 export function tagWishOf(spec: ServiceSpec, pull?: PullChoice): FileTag['wish'] {
   const written = spec.Labels?.[PULL_POLICY_LABEL];
@@ -73,12 +81,12 @@ export function tagWishOf(spec: ServiceSpec, pull?: PullChoice): FileTag['wish']
 
 /** Lists the digests with which the registry's image for a tag must be compared. */
 export function digestsToCompare(state: State, file: readonly FileTag[], tag: string): string[] {
-  const sources = file.flatMap(({ image, wish, source }) => (image === tag && !wish && source) || []);
-  if (!sources.some((one) => serviceHasData(state, one))) return [];
+  const undecided = file.filter(({ image, wish }) => image === tag && !wish);
+  if (!undecided.some((one) => hasData(state, one))) return [];
   // A service without a digest runs whatever its host has pulled.
-  const digestsOf = (one: Service) =>
-    chosenDigest(state, one) ?? runningClaims(state, one).flatMap(({ body }) => body.digests?.[0] ?? []);
-  return [...new Set(sources.flatMap(digestsOf))];
+  const runningDigests = ({ source }: FileTag): string[] =>
+    source ? runningClaims(state, source).flatMap(({ body }) => body.digests?.[0] ?? []) : [];
+  return [...new Set(undecided.flatMap((one) => formerDigest(state, one) ?? runningDigests(one)))];
 }
 
 /** True if the tag has moved only for the sake of other processors, or of attestations. */
@@ -102,17 +110,20 @@ export function runsDigest(state: State, service: Service, digest: string): bool
   return isOf.includes(null) ? null : true;
 }
 
-function hasMoved(state: State, service: Service, { digest }: FoundTag): boolean {
-  const chosen = chosenDigest(state, service);
-  if (chosen !== null) return chosen !== digest;
-  return runningClaims(state, service).length > 0 && runsDigest(state, service, digest) === false;
+function hasMoved(state: State, tag: FileTag, { digest }: FoundTag): boolean {
+  const former = formerDigest(state, tag);
+  if (former !== null) return former !== digest;
+  const { source } = tag;
+  if (!source) return false;
+  return runningClaims(state, source).length > 0 && runsDigest(state, source, digest) === false;
 }
 
 /** Judges the tag of a service with data. Undefined: the service follows it. */
-function verdictOf(state: State, { spec, image, source, wish }: FileTag, found: FoundTag) {
-  if (!source || wish === 'follow' || !hasMoved(state, source, found)) return undefined;
+function verdictOf(state: State, tag: FileTag, found: FoundTag) {
+  const { spec, image, wish } = tag;
+  if (wish === 'follow' || !hasMoved(state, tag, found)) return undefined;
   if (wish === 'keep') return 'unchanged';
-  const digest = chosenDigest(state, source);
+  const digest = formerDigest(state, tag);
   if (digest && isSameImageFor(state, spec, found, digest)) return 'unchanged';
   if (isOfficialImage(image)) return 'kept';
   // An image that needs a login is the user's own.
@@ -123,7 +134,7 @@ function verdictOf(state: State, { spec, image, source, wish }: FileTag, found: 
  * Lists the services with data that have this tag in the same stack, also those that the deploy leaves out.
  */
 function peersWithData(state: State, { image, stack }: FileTag, file: readonly FileTag[]): FileTag[] {
-  return [...state.services.values()]
+  const present = [...state.services.values()]
     .filter((one) => stack !== null && one.stack === stack && !isOneOff(one))
     .filter((one) => isImageOfTag(latestImageOf(one), image) && serviceHasData(state, one))
     .map(
@@ -135,22 +146,23 @@ function peersWithData(state: State, { image, stack }: FileTag, file: readonly F
           source,
           wish: tagWishOf(source.spec),
         },
-    )
-    .filter((peer) => isImageOfTag(peer.image, image));
+    );
+  const returning = file.filter(({ removedDigest }) => removedDigest);
+  return [...present, ...returning].filter((peer) => isImageOfTag(peer.image, image));
 }
 
 /** A service without data stays with a peer that keeps its image, since the two are one release. */
 function judge(state: State, tag: FileTag, found: FoundTag, file: readonly FileTag[]) {
   const { source, spec, wish } = tag;
-  if (source && serviceHasData(state, source)) {
+  if (hasData(state, tag)) {
     const verdict = verdictOf(state, tag, found);
-    return verdict && ({ verdict, digest: chosenDigest(state, source) } as const);
+    return verdict && ({ verdict, digest: formerDigest(state, tag) } as const);
   }
-  if (wish === 'follow' || (source && !hasMoved(state, source, found))) return undefined;
+  if (wish === 'follow' || (source && !hasMoved(state, tag, found))) return undefined;
   for (const peer of peersWithData(state, tag, file)) {
     const verdict = verdictOf(state, peer, found);
-    if (!peer.source || verdict === undefined || verdict === 'unclear') continue;
-    const digest = chosenDigest(state, source ?? peer.source);
+    if (verdict === undefined || verdict === 'unclear') continue;
+    const digest = formerDigest(state, source ? tag : peer);
     if (digest && isSameImageFor(state, spec, found, digest))
       return { verdict: 'unchanged', digest } as const;
     if (verdict === 'kept' || peer.wish === 'keep') return { verdict: 'kept', digest } as const;

@@ -5,7 +5,7 @@ import type { PullChoice, ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf, imageNameFault, imageRegistry, imageRepository } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL, PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import type { Command } from '../../base/input.ts';
+import type { Command, DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { asksForAutoUpdates } from '../../model/autoupdate/sets.ts';
 import { checkStoredSpec } from '../../model/services/check.ts';
@@ -14,6 +14,7 @@ import { isImageOfTag, isImmutableImage, specImage } from '../../model/services/
 import { latestImageOf } from '../../model/services/newer-image.ts';
 import { hasBuiltImage } from '../../model/services/options/built.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
+import { digestBeforeRemoval } from '../../model/volumes/removed-folders.ts';
 import { hasRegistryDigest } from '../../rows/records/claim.ts';
 import type { FileTag } from './moved-tags.ts';
 import { digestsToCompare, tagWishOf } from './moved-tags.ts';
@@ -80,17 +81,25 @@ export function fileTagsIn(state: State, command: Command): FileTag[] {
   return command.services.flatMap((candidate) => {
     const checked = checkStoredSpec(candidate);
     if ('why' in checked) return [];
-    const { spec } = checked;
-    const image = specImage(spec);
-    if (isImmutableImage(image) || hasBuiltImage(spec)) return [];
-    const former = digestSourceService(state, spec);
-    const isSame = former && !hasBuiltImage(former.spec) && isImageOfTag(latestImageOf(former), image);
-    const stack = command.stack ?? spec.Labels?.[STACK_LABEL] ?? null;
-    const source = isSame ? former : undefined;
-    // Automatic updates choose the image of a service, and so that of its one-off commands.
-    const inherited = source && isOneOff({ spec }) && asksForAutoUpdates(source) ? 'keep' : undefined;
-    return { spec, image, stack, source, wish: tagWishOf(spec, command.pull) ?? inherited };
+    return fileTagOf(state, checked.spec, command) ?? [];
   });
+}
+
+export function fileTagOf(
+  state: State,
+  spec: ServiceSpec,
+  given: Partial<Pick<DeployCommand, 'stack' | 'pull'>> = {},
+): FileTag | undefined {
+  const image = specImage(spec);
+  if (isImmutableImage(image) || hasBuiltImage(spec)) return undefined;
+  const former = digestSourceService(state, spec);
+  const isSame = former && !hasBuiltImage(former.spec) && isImageOfTag(latestImageOf(former), image);
+  const stack = given.stack ?? spec.Labels?.[STACK_LABEL] ?? null;
+  const source = isSame ? former : undefined;
+  const removedDigest = former ? null : digestBeforeRemoval(state, spec, image);
+  // Automatic updates choose the image of a service, and so that of its one-off commands.
+  const inherited = source && isOneOff({ spec }) && asksForAutoUpdates(source) ? 'keep' : undefined;
+  return { spec, image, stack, source, removedDigest, wish: tagWishOf(spec, given.pull) ?? inherited };
 }
 
 /** Makes the query for a client of Docker's API, which does not say for which service it asks. */

@@ -17,7 +17,7 @@ import { elideMiddle } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
 import type { ReleaseEnding } from '../../model/services/releases/record.ts';
-import { anonymousVolumesOf, mayHoldData } from '../../model/volumes/anonymous.ts';
+import { hasAnonymousData } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { isIdleSwitch } from '../../model/volumes/switch.ts';
 import { type ClaimBody, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
@@ -75,7 +75,7 @@ export function putsDataAtRisk(state: State, service: Service, spec: ServiceSpec
     ContainerSpec.Image,
     ContainerSpec['Mounts'] ?? [],
   ]);
-  const hasData =
-    writesData(service) || service.slots.some((slot) => anonymousVolumesOf(state, slot).some(mayHoldData));
-  return !sameValue(now, then) && (hasData || writesData({ spec }));
+  return (
+    !sameValue(now, then) && (writesData(service) || hasAnonymousData(state, service) || writesData({ spec }))
+  );
 }

@@ -20,6 +20,7 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import { unmetDependency } from '../../auction/start-order/awaited.ts';
 import { budgetBlockers, type Disruption } from '../../auction/updates/disruption-budget.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { UpdateBlockingTask } from '../../base/contract/services.ts';
 import { slotService } from '../../base/slot.ts';
@@ -42,7 +43,11 @@ import { isRolloutComplete } from '../../rows/records/rollout.ts';
 type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>> &
   Pick<ServiceInfo, 'heldBackBy'>;
 
-export function updateProgressInfo(state: State, service: Service, views: readonly SlotView[]): Update {
+export function updateProgressInfo(
+  state: State,
+  service: Service,
+  views: readonly SlotView[] = slotViewsOf(state, service),
+): Update {
   const about = { wentBack: service.back !== undefined, isWatched: false };
   if (isStopped(service)) return { ...about, update: null, progress: null };
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };

@@ -10,7 +10,7 @@ import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { isUnplacedAddedTask } from '../../base/wait/standing.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
-import { type Domain, domainsOf } from '../../network/domains/routes.ts';
+import { type Domain, domainsOfService } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { hostsWithAlarm } from '../problems/requests-fail.ts';
 import { rollbackOffer } from '../problems/rollback-offer.ts';
@@ -92,9 +92,7 @@ export function releaseOutcomeOf(state: State, report: ServiceReport): ReleaseOu
   const { service, info } = report;
   if (info.desired === 0 || service.schedule || isOneOff(service))
     return { state: 'good', awaited: null, domains: [], problems: [], findings: [] };
-  const domains = domainsOf(state).filter(({ routes }) =>
-    routes.some((one) => one.service.id === service.id),
-  );
+  const domains = domainsOfService(state, service);
   const problems = weighedProblems(state, report, domains);
   const has = (weight: ReleaseImpact): boolean => problems.some((one) => one.weight === weight);
   const awaited = whyAwaitingProbe(state, service);

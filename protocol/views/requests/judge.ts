@@ -92,7 +92,7 @@ const isJudged = (state: State, service: Service): boolean =>
   updatePolicyOf(service).onFailure !== 'continue' &&
   !service.isRollback &&
   !updateFailures(state, service).isOfRequests &&
-  updateProgressInfo(state, service, slotViewsOf(state, service)).update === 'updating';
+  updateProgressInfo(state, service).update === 'updating';
 
 function watchUpdate(state: State, service: Service, watch: UpdateTrafficWatch, report: Report): void {
   const { domains } = state.local.requests;

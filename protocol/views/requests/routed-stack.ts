@@ -101,9 +101,7 @@ function applicationOf(state: State, entry: Service): RoutedStack {
   const stack = stackMates(state, entry);
   const behind = withDependencies(entry, stack);
   // The update has a watch of its own, and the old tasks may be the ones that fail.
-  const isUpdating = stack.some(
-    (one) => updateProgressInfo(state, one, slotViewsOf(state, one)).update !== null,
-  );
+  const isUpdating = stack.some((one) => updateProgressInfo(state, one).update !== null);
   const lacksService = isStopped(entry) || [...behind].some((one) => isDependencyDown(state, one));
   if (isUpdating || lacksService || hasUnrelatedStackTrouble(state, entry, stack))
     disturbedAt.set(entry.id, state.now);

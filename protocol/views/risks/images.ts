@@ -5,7 +5,6 @@ import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { newerImageCheckOf, newerImageOf, serviceTagOf } from '../../model/services/newer-image.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isCreatedByStackDeploy } from '../../model/services/unsent.ts';
 import { pinnedServicesWithData } from '../queries/moved-tags.ts';
 
 export const newerImageRisk = {
@@ -20,7 +19,7 @@ export const newerImageRisk = {
 export const noPullPolicyRisk = {
   subjects: (state: State, services: readonly Service[]): string[] =>
     pinnedServicesWithData(state, services)
-      .filter((one) => one.stack !== null && !isCreatedByStackDeploy(one.spec))
+      .filter((one) => one.stack !== null)
       .filter((one) => !one.spec.Labels?.[PULL_POLICY_LABEL] && !isOfficialImage(serviceTagOf(one)))
       .filter((one) => newerImageCheckOf(state, one)?.needsLogin === false)
       .map(({ name }) => name),

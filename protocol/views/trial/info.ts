@@ -33,6 +33,6 @@ function faultOf(state: State, service: Service, crashes: RepeatedCrashes | unde
   const path = failingPathOf(state, service);
   return (
     path &&
-    `${requestPathText(path)} has been failing since ${serviceVersionText(state, service)} was deployed`
+    `${requestPathText(path)} has failed repeatedly since ${serviceVersionText(state, service)} was deployed`
   );
 }

@@ -3,7 +3,7 @@ import { createClient } from '../../../cli/connection/client/client.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { PULL_POLICY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Bed } from '../../hosts/bed.ts';
-import { formMesh } from '../../hosts/mesh.ts';
+import { formMesh, type MeshChoice } from '../../hosts/mesh.ts';
 import { untilAllAlive } from '../../hosts/scenario.ts';
 import { HTTPD, type Peer } from './peer.ts';
 
@@ -18,12 +18,14 @@ export const specOf = (service: string, replicas: number): ServiceSpec => ({
 });
 
 /** `flags`: additional flags for the agents. */
-export const shoalWith = (...flags: string[]): Peer => ({
+export const shoalWith = (...flags: string[]): Peer => shoalAs({}, flags);
+
+export const shoalAs = (choice: MeshChoice, flags: string[]): Peer => ({
   up: async (bed) => {
     const hosts = bed.hosts();
     await Promise.all(hosts.map(({ index }) => bed.startAgent(index, { extraFlags: flags })));
     const { data } = await createClient(bed.host(1).shoalSocket).call('GET /ping', {});
-    if (data.mesh === null) await formMesh(bed);
+    if (data.mesh === null) await formMesh(bed, choice);
     await untilAllAlive(bed);
   },
   create: async (bed, service, replicas) => {

@@ -1,5 +1,5 @@
 /**
- * The console serves only its own page with the token, passes on only its own routes, and hides passwords.
+ * The console serves only its own page with the token, passes on only its own routes, and hides values.
  */
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
@@ -71,7 +71,7 @@ export function cases(bed: () => Bed): void {
     tab.close();
   });
 
-  test('passwords do not reach the browser', async () => {
+  test('passwords do not reach the browser unasked', async () => {
     await bed().deploy('vault', STACK, '--detach', '--pull', 'never');
     await bed().shoal('update', 'vault_db', '--env-add', 'DB_PASSWORD=hunter5', '--detach');
     const tab = await readyTab(bed().console.url);
@@ -80,7 +80,7 @@ export function cases(bed: () => Bed): void {
     await tab.ask({ type: 'stream', route: 'GET /events', input: { query: { sinceMs: 0 } } });
     const all = JSON.stringify(tab.heard);
     expect(all).not.toContain('hunter');
-    for (const kept of ['LEVEL=debug', 'DB_PASSWORD=(hidden)']) expect(all).toContain(kept);
+    for (const kept of ['"LEVEL="', '"DB_PASSWORD="']) expect(all).toContain(kept);
     tab.close();
     await bed().shoal('rm', 'vault_db');
   });

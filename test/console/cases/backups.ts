@@ -59,6 +59,10 @@ export function cases(bed: () => Bed): void {
     const page = await bed().open('#/stacks/saved');
     await page.getByRole('cell', { name: 'never' }).waitFor();
     await page.getByRole('button', { name: 'Back up now: saved_rows' }).click();
+    await page
+      .getByRole('dialog')
+      .getByText(/The files of saved_rows are saved from h/)
+      .waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Make a backup' }).click();
     // The agents of this test have the process engine.
     await page.getByText(/The last attempt failed: .*restic needs Docker/).waitFor();

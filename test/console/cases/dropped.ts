@@ -30,6 +30,8 @@ async function lossyTab(bed: Bed): Promise<{ page: Page; loaded: string[] }> {
   });
   const loaded: string[] = [];
   page.on('response', (response) => loaded.push(new URL(response.url()).pathname));
+  // Each try of `visit` begins on an empty page, and only its last one counts.
+  page.on('framenavigated', (frame) => frame.url() === 'about:blank' && loaded.splice(0));
   return { page, loaded };
 }
 

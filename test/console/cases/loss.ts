@@ -14,6 +14,13 @@ export function cases(bed: () => Bed): void {
     await page.close();
   });
 
+  test('a wrong link does not replace the token of the browser', async () => {
+    await visit(bed().page, `${bed().console.url}x`);
+    // The refusal is shown only until the page has tried again with the stored token.
+    await servingHost(bed().page);
+    expect(await servingHost(await bed().open('#/'))).toMatch(/^h\d/);
+  });
+
   test('the host that serves the page is killed, then all but one, then the last', async () => {
     const { hosts, kill, deploy, open } = bed();
     await deploy('last', STACK, '--detach', '--pull', 'never');

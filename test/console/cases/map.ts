@@ -30,14 +30,15 @@ export function cases(bed: () => Bed): void {
   test('the map lists a port above the hosts, which is at risk while the database is down', async () => {
     const server = { image: 'x', command: ['sleep', '600'], stop_grace_period: '1s' };
     const db = { ...server, deploy: { placement: { constraints: ['node.hostname == nowhere'] } } };
-    const services = { web: { ...server, ports: ['28417:53/udp'] }, db };
+    // The port is below those that other tests draw and reserve.
+    const services = { web: { ...server, ports: ['18417:53/udp'] }, db };
     await bed().deploy('kiosk', JSON.stringify({ services }), '--detach', '--pull', 'never');
     onTestFinished(async () => {
       await bed().shoal('stack', 'rm', 'kiosk');
     });
     const page = await bed().open('#/');
     const addresses = page.getByRole('region', { name: 'Domains and ports' });
-    await addresses.getByRole('link', { name: /28417\/udp at risk kiosk_db has no healthy task/ }).waitFor();
+    await addresses.getByRole('link', { name: /18417\/udp at risk kiosk_db has no healthy task/ }).waitFor();
     const hosts = page.getByRole('region', { name: 'Hosts' });
     expect((await addresses.boundingBox())!.y).toBeLessThan((await hosts.boundingBox())!.y);
     expect(await seriousFindings(page)).toEqual([]);

@@ -119,6 +119,7 @@ export function cases(bed: () => Bed): void {
     await dialog.getByText(/safe_files keeps waiting/).waitFor();
     await page.keyboard.press('Escape');
     await bed().open('#/volumes');
+    await page.getByText(/^Recover safe: /).waitFor();
     await row(/^safe_rows h[123] in use/);
     await row(/^safe_pages h1 in use/);
     await bed().open('#/secrets');

@@ -44,14 +44,16 @@ function screens(bed: () => Bed): void {
     expect(await seriousFindings(page)).toEqual([]);
   });
 
-  test('settings hide passwords, and markup stays text', async () => {
+  test('settings hide values until they are asked for, and markup stays text', async () => {
     const page = await bed().open('#/services/store_web/settings');
+    const variables = page.getByRole('region', { name: 'Environment' });
+    await variables.getByText('DB_PASSWORD').waitFor();
+    expect(await page.locator('main').textContent()).not.toMatch(/hunter2|onerror/);
     await page.getByRole('button', { name: 'Show values' }).click();
-    await page.getByRole('region', { name: 'Environment' }).getByText('(hidden)').waitFor();
+    await variables.getByText('hunter2').waitFor();
     const text = await page.locator('main').textContent();
     for (const markup of [MARKUP, '<b>MOTTO</b>', '<i>note</i>', '<b>x</b>']) expect(text).toContain(markup);
     expect(await page.locator('main :is(img, b, i)').count()).toBe(0);
-    expect(await page.content()).not.toContain('hunter2');
     expect(await seriousFindings(page)).toEqual([]);
   });
 }

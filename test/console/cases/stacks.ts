@@ -14,6 +14,7 @@ services:
 async function changeLines(bed: Bed): Promise<void> {
   const page = await bed.open('#/services/depot_keycloak/settings');
   await page.getByRole('button', { name: 'Show values' }).click();
+  await page.getByRole('button', { name: 'Hide values' }).waitFor();
   await page.getByRole('button', { name: 'Change MOTD' }).click();
   await page.keyboard.press('Control+End');
   await page.keyboard.type('!');
@@ -38,7 +39,7 @@ export function cases(bed: () => Bed): void {
     await press('Roll back', 'Roll back depot', /rolls back: .*LEVEL/);
     await page.getByRole('link', { name: 'Compose file' }).click();
     await page.getByRole('button', { name: 'Show the file' }).click();
-    expect(await page.locator('main pre').textContent()).toMatch(/LEVEL: info\n +DB_PASSWORD: \(hidden\)/);
+    expect(await page.locator('main pre').textContent()).toMatch(/LEVEL: info\n +DB_PASSWORD: hush-hush/);
     expect(await page.getByText('Changed since this file was deployed').count()).toBe(0);
     await press('Stop', 'Stop depot');
     await press('Start', 'Start depot');
@@ -49,6 +50,7 @@ export function cases(bed: () => Bed): void {
     await variables.getByText('LEVEL').waitFor();
     expect(await variables.textContent()).not.toContain('info');
     await page.getByRole('button', { name: 'Show values' }).click();
+    await variables.getByText('hush-hush').waitFor();
     await page.getByRole('button', { name: 'Change LEVEL' }).click();
     await page.getByRole('dialog').getByLabel('Value').fill('trace');
     expect(await page.locator('dialog .differences dd').textContent()).toBe('infotrace');

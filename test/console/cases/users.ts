@@ -71,8 +71,9 @@ export function cases(bed: () => Bed): void {
   });
 
   it('lists the grants, and revokes one after a confirmation', async () => {
-    await bed().shoal('stack', 'grant', 'team', '--port', '8086');
     const page = await bed().open('#/users');
+    await page.getByRole('table', { name: 'Grants' }).or(page.getByText('No grants')).waitFor();
+    await bed().shoal('stack', 'grant', 'team', '--port', '8086');
     const row = page.getByRole('row', { name: /team port 8086/ });
     await row.getByRole('button').click();
     await page.getByRole('button', { name: 'Revoke the grant' }).click();

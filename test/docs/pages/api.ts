@@ -133,8 +133,8 @@ const operations = (): Blocks => [
   `An operation is a long change that the agent carries out. Its route answers with one ${linkTo('OperationLine')} after the other, and the first has its id. ` +
     'A wrong request gets an error with its status; later errors are the last line. ' +
     'It has succeeded only if its last line has `result` and no `shortfall`; the list then calls it `done`. ' +
-    'A client that closes its connection cancels nothing, and any client of the same agent can follow the operation again.',
-  'Each agent knows only the operations that were begun on it, and forgets them when it restarts. Its log has the outcome of each.',
+    'A client that closes its connection cancels nothing, and a client of any operator host can follow the operation again.',
+  'An operation runs in the agent on which it was begun, and that agent forgets it when it restarts. Its log has the outcome of each.',
   fenced(
     'sh',
     `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/operations`,

@@ -58,7 +58,7 @@ export const REMARKS: Record<string, Record<string, string>> = {
     ports: `\`"8080:80"\` opens on every host that the constraints and site allow. ${see('Publish a port', 'connect-services.md#publish-a-port')}`,
     profiles: WHICH_FILES,
     pull_policy: see('Pull from a registry', 'images.md#pull-from-a-registry'),
-    restart: `Without this key a service restarts whenever it exits. After \`shoal compose up\`, one without \`deploy\` has finished when it exits with code 0. ${RESTARTS}`,
+    restart: `Without this key a service restarts whenever it exits. A service that has no \`deploy\` either has finished when it exits with code 0. ${RESTARTS}`,
     secrets: FILES,
     stop_grace_period: see('Let requests finish', 'updates.md#let-requests-finish'),
     volumes: `A volume lives on one host. ${VOLUMES}`,

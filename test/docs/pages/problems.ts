@@ -58,7 +58,7 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'set-aside':
     'The previous primary of a stack has set its data aside, and nobody has kept or undone the failover.',
   'lost-writes':
-    'A host has returned with writes that a recovery lacks, or that followed a restore, `volume use` or `volume forget`.',
+    'A host has returned with writes that a recovery or its task lacks, or that followed a restore, `volume use` or `volume forget`.',
   'job-undone': 'The data in use is from before a job, which has not run since.',
   'container-replaced': "A task's container did not start again after a crash, so the task has a new one.",
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',

@@ -137,13 +137,15 @@ describe.skipIf(!ready.ok)('a rush right after a release, with the usual waits',
       ]);
       statuses += status.out;
     };
-    for (let round = 0; (await containers('rush_web')) <= 2; round++) {
-      expect(round, await tell(bed.host(1), 'events')).toBeLessThan(RUSH_ROUNDS);
+    // The number of containers would not do, since it also rises while an unhealthy one is replaced.
+    const events = () => tell(bed.host(1), 'events');
+    for (let round = 0; !(await events()).includes('service rush_web grew from 2'); round++) {
+      expect(round, await events()).toBeLessThan(RUSH_ROUNDS);
       await rush();
     }
     // These replicas are far from any limit, so the load is named only from the time at which they grow.
     for (let round = 0; round < 8 && !statuses.includes('too busy'); round++) await rush();
-    expect(await tell(bed.host(1), 'events')).toContain('service rush_web grew from 2');
+    await expect.poll(() => containers('rush_web'), { interval: 1_000 }).toBeGreaterThan(2);
     expect(statuses).toContain('the replicas of rush_web are too busy');
   }, 900_000);
 });

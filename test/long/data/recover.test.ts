@@ -1,5 +1,5 @@
 // A stack with three volumes loses the host of its data, and the one printed command brings it back (rules
-// D20, D32, G3).
+// D20, D32, G3). One volume binds a folder.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -13,7 +13,7 @@ import { untilCopied, volumesAt } from './standby.ts';
 const SLEEPER = { command: ['sleep', '1d'], init: true };
 const NAMES = ['db', 'queue', 'web'];
 
-const shopFile = (to: string): string =>
+const shopFile = (to: string, device: string): string =>
   JSON.stringify({
     services: {
       db: { ...SLEEPER, image: BUSYBOX_IMAGE, volumes: ['db:/data'] },
@@ -21,7 +21,11 @@ const shopFile = (to: string): string =>
       web: { ...SLEEPER, build: '.', volumes: ['web:/data'] },
       worker: { ...SLEEPER, build: '.' },
     },
-    volumes: { db: { 'x-shoal': { copies: 1, every: '5s' } }, queue: {}, web: {} },
+    volumes: {
+      db: { 'x-shoal': { copies: 1, every: '5s' } },
+      queue: {},
+      web: { driver_opts: { type: 'none', o: 'bind', device } },
+    },
     secrets: { pass: { content: 'pass' } },
     'x-shoal': { backup: { to, schedule: '0 0 29 2 *', password: 'pass' } },
   });
@@ -34,8 +38,15 @@ it.skipIf(!available().ok)('one command brings three volumes back', { timeout: 9
   // All hosts of a bed see these folders, like a share.
   const [project, to] = [join(bed.host(1).dir, 'shop'), join(bed.host(1).dir, 'share')];
   for (const folder of [project, to]) mkdirSync(folder);
+  // Each host has a disk of its own at this path.
+  const disk = join(bed.host(1).dir, 'disk');
+  const device = join(disk, 'uploads');
+  const sh = async (index: number, script: string) =>
+    ok(await bed.exec(index, ['sh', '-ec', script]), script);
+  for (const { index } of bed.hosts())
+    await sh(index, `mkdir -p ${disk} ${disk}-${index}/uploads; mount --bind ${disk}-${index} ${disk}`);
   writeFileSync(join(project, 'Dockerfile'), `FROM ${BUSYBOX_IMAGE}\nENV APP=shop\n`);
-  writeFileSync(join(project, 'compose.yaml'), shopFile(to));
+  writeFileSync(join(project, 'compose.yaml'), shopFile(to, device));
   ok(await bed.shoal(1, 'deploy', '-f', join(project, 'compose.yaml'), '--timeout', '3m', 'shop'));
   const homes = async (index: number) => [
     ...new Set((await volumesAt(bed.host(index))).map(({ host }) => host)),
@@ -48,13 +59,7 @@ it.skipIf(!available().ok)('one command brings three volumes back', { timeout: 9
     Promise.all(NAMES.map((name) => tell(asker, 'exec', `shop_${name}`, 'sh', '-c', script)));
 
   const restic = async (words: string) =>
-    ok(
-      await bed.exec(asker.index, [
-        'sh',
-        '-ec',
-        `RESTIC_PASSWORD=pass ${testedRestic.path} --no-cache -r ${to} ${words}`,
-      ]),
-    );
+    sh(asker.index, `RESTIC_PASSWORD=pass ${testedRestic.path} --no-cache -r ${to} ${words}`);
   const archives = async (): Promise<{ id: string; paths: string[] }[]> =>
     JSON.parse(await restic('snapshots --json --tag shared=stack'));
   await tell(asker, 'backups', 'run', 'shop');
@@ -70,6 +75,7 @@ it.skipIf(!available().ok)('one command brings three volumes back', { timeout: 9
   await inAll('echo late >> /data/rows');
   await untilCopied(bed, asker.index, Date.now(), 'shop_db');
   await bed.kill(lost);
+  for (const { index } of bed.hosts()) if (index !== lost) await sh(index, `rmdir ${device}`);
   const fixes = await until('the status offers a command', HEAL_MS, async () => {
     const [problems = ''] = (await cli(asker, 'status')).out.split('\n\nrisk');
     return problems.match(/(?<=^ +(?:fix|or|and): +)shoal .+/gm) ?? undefined;
@@ -80,8 +86,20 @@ it.skipIf(!available().ok)('one command brings three volumes back', { timeout: 9
   expect(code, err).toBe(0);
   expect(out).toMatch(/shop_db +the standby copy/);
   expect(await inAll('xargs < /data/rows')).toEqual(['saved late', 'saved', 'saved']);
-  expect(await homes(asker.index)).toHaveLength(1);
+  const [newHome, ...more] = await homes(asker.index);
+  expect(more).toEqual([]);
+  const inFolder = () => sh(Number(newHome?.slice(1)), `xargs < ${device}/rows`);
+  await inAll('echo bound >> /data/rows');
+  expect((await inFolder()).trim()).toBe('saved bound');
   const listed = await tell(asker, 'volume', 'ls');
   console.info(listed);
   expect(listed.match(/^shop_\S+/gm)).toEqual(NAMES.map((name) => `shop_${name}`));
+
+  // A restore in place swaps the folder, and the task must get the new one.
+  await tell(asker, 'volume', 'restore', 'shop_web', '--at', 'latest', '--overwrite');
+  await until('the task runs again', HEAL_MS, async () => {
+    const { code: ended } = await cli(asker, 'exec', 'shop_web', 'sh', '-c', 'echo again >> /data/rows');
+    return ended === 0;
+  });
+  expect((await inFolder()).trim()).toBe('saved again');
 });

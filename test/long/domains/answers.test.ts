@@ -51,6 +51,15 @@ for (const [dialect, program] of [
       await expect.poll(output).toContain('/close-late');
     });
 
+    it('logs an error without the address, headers, query or tokens of the visitor', async () => {
+      const { to } = await startTask(({ socket }) => socket.destroy());
+      const { ask, output } = await start([{ path: '', to }]);
+      const visitor = { localAddress: '127.0.0.77', headers: { 'x-api-key': 'mark-of-header' } };
+      expect(await ask('/reset/mark7token?key=mark-of-query', visitor)).toMatchObject(DROPPED);
+      await expect.poll(output).toMatch(/"host":"app.test".*"uri":"\/reset\//);
+      expect(output().match(/mark[\w-]+|127\.0\.0\.77/g)).toBeNull();
+    });
+
     it('gives a GET one more try if its host is lost, and a POST none', async () => {
       const { to, seen } = await startApp();
       const { ask } = await start([{ path: '', to }]);

@@ -25,8 +25,8 @@ let two: Host;
 let three: Host;
 let four: Host;
 
-const start = async (host: Host, env = {}): Promise<void> =>
-  void agents.set(host, await startAgent(host, ['--socket', host.socket, '--engine', 'none'], env));
+const start = async (host: Host, env = {}, flags: string[] = []): Promise<void> =>
+  void agents.set(host, await startAgent(host, ['--socket', host.socket, '--engine', 'none', ...flags], env));
 const stop = (host: Host): Promise<void> => endAgent(agents.get(host)!, 'SIGTERM');
 const data = async <T>(host: Host, ...args: string[]): Promise<T> =>
   JSON.parse((await on(host, ...args, '--json')).out).data;
@@ -167,12 +167,25 @@ it("after their invite's end, members meet a host that was away and one that has
   await sees(two, three);
   await stop(two);
   await stop(three);
-  for (const host of [one, three]) rmSync(join(host.dir, 'data', 'store'), { recursive: true });
-  // Hosts that joined under release 0.2 have no admissions either.
-  for (const host of [one, two, three]) rmSync(join(host.dir, 'data', 'passes.json'), { force: true });
+  for (const host of [one, three])
+    for (const name of ['store', 'passes.json'])
+      rmSync(join(host.dir, 'data', name), { recursive: true, force: true });
+  // Alone, the first host cannot know that the invite is used up.
+  await start(one);
+  await refused(four, through(text, one));
+  await stop(one);
   await start(two, LATER);
   for (const host of [one, three]) {
     await start(host, LATER);
     await sees(host, two);
   }
+});
+
+it('a seed leads a host with a lost store to a member that has no admissions', async () => {
+  for (const host of [one, two, three]) await stop(host);
+  rmSync(join(one.dir, 'data', 'store'), { recursive: true });
+  rmSync(join(two.dir, 'data', 'passes.json'));
+  await start(two, LATER);
+  await start(one, LATER, ['--seed', `127.0.0.1:${two.port}`]);
+  await sees(one, two);
 });

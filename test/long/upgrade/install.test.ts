@@ -164,7 +164,8 @@ describe.skipIf(!ready.ok)('a package', () => {
   async function becomesAnImage(): Promise<void> {
     const env = { DOCKER_HOST: `unix://${second.dockerSocket}` };
     await must(['sh', join(REPO, 'cli/install/image.sh'), pack], { env });
-    ok(await inside(second, `${dockerRun()} shoal:${VERSION}`));
+    // The kernel of the test hosts may have no WireGuard.
+    ok(await inside(second, `${dockerRun()} --device /dev/net/tun shoal:${VERSION}`));
     await until('its agent answers', HEAL_MS, () => agentAt(second).catch(() => null));
     expect((await agentAt(second)).build).toBe(BUILD);
     const invite = ok(await inside(first, 'shoal invite'));

@@ -75,7 +75,8 @@ describe.skipIf(!ready.ok)('copies of volumes between two hosts', () => {
 
   afterAll(() => bed?.down());
 
-  it('Ctrl-C during the last sync leaves no volume on the target', async () => {
+  it('Ctrl-C during the last sync leaves no volume on the target, and the task its container', async () => {
+    const [before] = await running(bed, 'm_db');
     const broken = sh(home, `echo $$ > /run/move.pid; exec ${move()}`);
     await lastPass();
     ok(await sh(home, 'kill -INT $(cat /run/move.pid)'));
@@ -83,6 +84,7 @@ describe.skipIf(!ready.ok)('copies of volumes between two hosts', () => {
     await eventually('the target has no volume', async () => (await volumesOn(other)) === '');
     await writes(home);
     expect(await read(home, 'saves')).toBe('saved\n');
+    expect(await running(bed, 'm_db')).toMatchObject([{ id: before!.id }]);
   });
 
   it('a target that lost its power has no volume, and the task starts again', async () => {

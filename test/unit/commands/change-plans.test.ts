@@ -10,9 +10,10 @@ import {
   dryRunAvailability,
   dryRunCommand,
   dryRunRestart,
-  dryRunVolumeHome,
-  type ServiceCommand,
+  dryRunVolumeHomes,
+  type PlannedCommand,
 } from '../../../protocol/control/commands/change-plan.ts';
+import { dryRunDrainMoves, dryRunMove } from '../../../protocol/control/commands/data-plans.ts';
 import { isFailure, serviceNamed } from '../../../protocol/model/services/find.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { command, commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -63,7 +64,7 @@ function expectAsPlanned(mesh: Mesh, plan: ChangePlan, change: () => void): void
 }
 
 /** Deploys two versions, so that there is one to roll back to. */
-function meshWith(over: (image: string) => Partial<ServiceSpec>, ...commands: ServiceCommand[]): Mesh {
+function meshWith(over: (image: string) => Partial<ServiceSpec>, ...commands: PlannedCommand[]): Mesh {
   const mesh = releaseMesh(2);
   for (const tag of [1, 2]) {
     release(
@@ -79,9 +80,9 @@ function meshWith(over: (image: string) => Partial<ServiceSpec>, ...commands: Se
   return mesh;
 }
 
-const scale = (replicas: number): ServiceCommand => ({ command: 'scale', service: NAME, replicas });
-const STOP: ServiceCommand = { command: 'stop', names: [NAME] };
-const RUN: ServiceCommand = { command: 'runJob', service: NAME };
+const scale = (replicas: number): PlannedCommand => ({ command: 'scale', service: NAME, replicas });
+const STOP: PlannedCommand = { command: 'stop', names: [NAME] };
+const RUN: PlannedCommand = { command: 'runJob', service: NAME };
 const AUTOSCALED = () => ({ Labels: { [AUTOSCALE_LABEL]: 'max=4' } });
 const SCHEDULED = (Image: string) => ({
   Mode: { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 2 } },
@@ -97,7 +98,7 @@ const KINDS: Record<string, () => Mesh> = {
   'scheduled and in a run': () => meshWith(SCHEDULED, RUN),
 };
 
-const DIALOGS: Record<string, ServiceCommand> = {
+const DIALOGS: Record<string, PlannedCommand> = {
   'scale up': scale(9),
   'scale down': scale(1),
   'change the image': { command: 'update', service: NAME, change: { image: `${NAME}:3` } },
@@ -129,6 +130,12 @@ describe.each(Object.entries(KINDS))('a service that is %s', (_, raise) => {
     const restart = { command: 'restartTask', slot: slotOf(held(mesh).id, '1') } as const;
     if (isFailure(plan)) expect(() => give(mesh, restart, host)).toThrow(plan.code);
     else expectAsPlanned(mesh, plan, () => give(mesh, restart, host));
+  });
+
+  it('pause a host', () => {
+    const mesh = raise();
+    const pause = { command: 'setAvailability', host: hostOf(mesh, 2).id, availability: 'pause' } as const;
+    expectAsPlanned(mesh, dryRunAvailability(state(mesh), pause) as ChangePlan, () => give(mesh, pause));
   });
 
   it.each(['pause', 'drain'] as const)('activate a host after a %s', (availability) => {
@@ -187,14 +194,28 @@ describe('a task with two volumes', () => {
     return { mesh, home: mesh.hosts.find(isHome)!, other: mesh.hosts.find((one) => !isHome(one))! };
   }
 
-  it('follows a move', () => {
+  it.each(['move', 'drain with data'])('follows a %s', (kind) => {
     const { mesh, home, other } = raise();
-    const plan = dryRunVolumeHome(state(mesh), 'rows', other.id, true);
+    const plan = (
+      kind === 'move'
+        ? dryRunMove(stateOf(other), ['rows'], home.id, other.id)
+        : dryRunDrainMoves(stateOf(other), home.id)
+    ) as ChangePlan;
+    expect(wordsOf(plan)).toContain('The files of files, rows are copied');
     expect(wordsOf(plan)).toContain('does not answer until');
     for (const volume of volumes) other.engine.volumes.set(volume, mesh.world.now);
     expectAsPlanned(mesh, plan, () =>
       give(mesh, { command: 'moveVolumes', moved: volumes, host: other.id }, home),
     );
+  });
+
+  it('has its volumes named in the plan of a drain while it is scaled to 0', () => {
+    const { mesh, home, other } = raise();
+    give(mesh, scale(0));
+    const words = () => wordsOf(dryRunDrainMoves(stateOf(other), home.id));
+    for (const volume of volumes) expect(words()).toContain(`${volume} moves to another host`);
+    give(mesh, { command: 'setAvailability', host: other.id, availability: 'pause' });
+    for (const volume of volumes) expect(words()).toContain(`${volume} cannot move now`);
   });
 
   it('starts only after the restore of the second one', () => {
@@ -203,7 +224,7 @@ describe('a task with two volumes', () => {
     for (const volume of volumes) give(mesh, { command: 'loseVolume', volume, hostName: 'gone' });
     give(mesh, DIALOGS['start']!);
     const words = volumes.map((volume) => {
-      const plan = dryRunVolumeHome(state(mesh), volume, other.id, false);
+      const plan = dryRunVolumeHomes(state(mesh), new Map([[volume, other.id]]));
       other.engine.volumes.set(volume, mesh.world.now);
       expectAsPlanned(mesh, plan, () =>
         give(mesh, { command: 'useVolume', volume, host: other.id, isThere: true, isImplied: true }),
@@ -219,7 +240,8 @@ it('a dry run needs the same right as its change', () => {
   const plans = Object.entries(rows).filter(([, { isPlan }]) => isPlan);
   expect(plans.length).toBeGreaterThan(0);
   for (const [route, { needs, scope }] of plans) {
-    const change = rows[route.replace(/\/plan$/, '')]!;
+    const change =
+      rows[route.replace(/^POST (.*)\/remove\/plan$/, 'DELETE $1')] ?? rows[route.replace(/\/plan$/, '')]!;
     expect([needs, scope], route).toEqual([change.needs, change.scope]);
   }
 });

@@ -65,7 +65,15 @@ it("another folder or umask is no change to an admin's service, and a real chang
     expect(await edited({ data })).toContain('may not give shop_db the bind mount');
 });
 
-it('the advised command grants what a file needs, and a backup of the mesh holds the grants', async () => {
+it("an edit of an admin's path is refused, also if the stored path ends like the new one", async () => {
+  expect(await admin('deploy -d pr-old', checkout('first', 0o022, { data: './old/data' }))).toMatch(DONE);
+  const withPath = (data: string) => ci('deploy -d pr-old', checkout('second', 0o022, { data }));
+  for (const data of ['./old/data', './old/../old/data/']) expect(await withPath(data)).toMatch(DONE);
+  for (const data of ['./data', '.', './first/old/data'])
+    expect(await withPath(data), data).toContain('may not give pr-old_db the bind mount');
+});
+
+it('the advised command grants what a file needs, and no restore undoes its revocation', async () => {
   await admin('secret set mail_key 0.pub');
   const web = { ...IDLE, secrets: ['mail_key'], ports: ['127.0.0.1:18086:80'] };
   const file = { services: { web }, secrets: { mail_key: { external: true } } };
@@ -76,8 +84,11 @@ it('the advised command grants what a file needs, and a backup of the mesh holds
   expect(await admin('backup mesh.json')).toMatch(DONE);
   expect(await admin(advised.replace('grant', 'revoke'))).toMatch(DONE);
   expect(await ci('stack grants pr-1')).toContain('no grants');
-  await admin('restore mesh.json');
-  expect(await ci('stack grants pr-1')).toContain('no grants');
+  for (const flags of ['', ' --overwrite']) {
+    await admin(`restore mesh.json${flags}`);
+    expect(await ci('stack grants pr-1')).toContain('no grants');
+  }
+  await admin(advised);
   await admin('restore mesh.json --overwrite');
   expect(await ci('deploy -d pr-1')).toMatch(DONE);
   expect(await ci('stack grants pr-1')).toMatch(/pr-1 +secret +mail_key +pr-1_web/);

@@ -76,3 +76,13 @@ it('asks which of several stacks is meant, unless the folder or a secret of that
   await set('secret', ['--standalone', 'pw'], 'six...');
   expect(await sizes('secret')).toEqual({ shop_key: 4, blog_key: 3, key: 5, pw: 6, secret_pw: 3 });
 });
+
+it.each(['secret', 'config'])('a misspelt name says that no service uses the new %s', async (kind) => {
+  const cwd = project(`typo-${kind}`, kind, 'token', { external: true });
+  await set(kind, ['token'], 'old');
+  expect((await deploy(cwd)).code).toBe(0);
+  expect((await set(kind, ['tokne'], 'new')).out).toContain(
+    `${kind} tokne is created, and no service uses it`,
+  );
+  expect((await set(kind, ['token'], 'new')).out).toContain(`${kind} token is stored`);
+});

@@ -11,6 +11,8 @@ import { checkSpec } from '../../../protocol/model/services/check.ts';
 export interface Options {
   stack?: string;
   env?: Record<string, string>;
+  /** A folder that stays, in place of a new one. */
+  cwd?: string;
   /** Other files in the folder, such as `.env`. */
   beside?: Record<string, string | Uint8Array>;
   /** `shoal stack config` could not show it. */
@@ -24,7 +26,7 @@ export interface Options {
  * the merged file gives them too.
  */
 export const load = (texts: string | string[], options: Options = {}): Loaded => {
-  const cwd = mkdtempSync(join(tmpdir(), 'shoal-compose-'));
+  const cwd = options.cwd ?? mkdtempSync(join(tmpdir(), 'shoal-compose-'));
   try {
     const files = [texts].flat().map((text, index) => {
       const name = `${'abc'[index]}.yaml`;
@@ -41,7 +43,7 @@ export const load = (texts: string | string[], options: Options = {}): Loaded =>
     if (!options.isUnprintable) expect(loaded.merged(loaded.services), 'the merged file').not.toBeNull();
     return loaded;
   } finally {
-    rmSync(cwd, { recursive: true });
+    if (!options.cwd) rmSync(cwd, { recursive: true });
   }
 };
 

@@ -189,6 +189,26 @@ describe('a key that begins with x- is ignored on every level', () => {
     expect([services[0]?.Labels?.['shoal.unhealthy'], notes]).toEqual([setting, []]);
   });
 
+  const WEB = 'services: {web: {image: b, volumes: [data:/data]}}';
+
+  it.each([
+    ['backup', `{${WEB}, volumes: {data: }, x-shaol: {backup: {to: /mnt}}}`],
+    ['copies', `{${WEB}, volumes: {data: {x-shaol: {copies: 1}}}}`],
+    ['copies', `{${WEB}, volumes: {data: }, x-shoal: {copies: 1}}`],
+    ['copies', `{x-safe: &safe {copies: 1}, ${WEB}, volumes: {data: {x-shoals: *safe}}}`],
+    ['copies', 'services: {web: {image: b, x-shoal: {copies: 1}}}'],
+    ['sockt', 'services: {web: {image: b, x-shoal: {sockt: read-only}}}'],
+    ['run', 'services: {web: {image: b, x-shoal: {run: once}}}'],
+    ['schedule', 'services: {web: {image: b, deploy: {x-shoal: {schedule: "@yearly"}}}}'],
+  ])('%s is a mistake where it would protect nothing: %s', (name, file) => {
+    expect(mistakes(file)).toEqual([expect.stringContaining(`move or remove ${name}, which has no effect`)]);
+  });
+
+  it.each(['x-shoal', 'x-shoal2'])('an anchor under %s may hold such settings', (key) => {
+    const file = `{${key}: &safe {copies: 1}, ${WEB}, volumes: {data: {x-shoal: *safe}}}`;
+    expect([mistakes(file), mistakes([file, file], { isUnprintable: true })]).toEqual([[], []]);
+  });
+
   it('x-shoal without a known setting gives a note that it has no effect', () => {
     expect(load(LEVELS.service!.file('x-shoal')).notes[0]?.message).toContain('no effect here');
   });

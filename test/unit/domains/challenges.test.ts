@@ -18,7 +18,7 @@ import { certificateOf } from '../../../protocol/network/domains/documents.ts';
 import { acmeOrderOf } from '../../../protocol/network/domains/orders.ts';
 import { type ProxyPlan, proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { cutPower, stallMain } from '../../../sim/machine/host.ts';
-import { deploy, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import { commandOk, deploy, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
 const ca = { placed: [] as string[], asked: [] as string[], visit(_token: string) {} };
@@ -69,6 +69,8 @@ function startOrders({ kind, from, seconds }: Delay) {
   const mesh = readyMesh(3, { workers: ['h2', 'h3'] });
   const [first, late] = [hostOf(mesh, 1), hostOf(mesh, 2)];
   const state = stateOf(first);
+  for (const host of ['h2', 'h3'])
+    commandOk(mesh, first, { command: 'setHostLabels', host, set: { 'shoal.ingress': 'true' }, remove: [] });
   if (kind === 'failed') cutPower(late);
   if (kind === 'stalled') stallMain(late, (20 + seconds) * 1000);
   if (kind === 'failed' || kind === 'stalled') runFor(mesh, 20_000);

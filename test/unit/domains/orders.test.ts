@@ -186,8 +186,8 @@ it('workers read the key of a certificate only if they run a proxy, and never th
   const first = hostOf(mesh, 1);
   commandOk(mesh, first, {
     command: 'setHostLabels',
-    host: 'h3',
-    set: { 'shoal.ingress': 'false' },
+    host: 'h2',
+    set: { 'shoal.ingress': 'true' },
     remove: [],
   });
   commandOk(mesh, first, aged(0)(0));

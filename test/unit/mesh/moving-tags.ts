@@ -16,10 +16,11 @@ export interface Member {
   tag: Tag;
   hasData: boolean;
   policy?: string | undefined;
+  isGlobal?: boolean;
 }
 
 /** A digest has the number of the image for amd64, and that of the index around it. */
-function createRegistry() {
+export function createRegistry() {
   const versions = new Map<Tag, [image: number, index: number]>();
   const versionOf = (tag: Tag) => versions.get(tag) ?? [1, 1];
   const digestOfTag = (tag: Tag): string =>
@@ -41,9 +42,10 @@ function createRegistry() {
   };
 }
 
-export const specOf = ({ tag, hasData, policy }: Member, at: number, edits = 0): ServiceSpec => ({
+export const specOf = ({ tag, hasData, policy, isGlobal }: Member, at: number, edits = 0): ServiceSpec => ({
   Name: `shop_s${at}`,
   Labels: { 'com.docker.stack.image': tag, ...(policy && { 'shoal.pull-policy': policy }) },
+  ...(isGlobal && { Mode: { Global: {} } }),
   TaskTemplate: {
     ContainerSpec: {
       Image: tag,
@@ -85,6 +87,12 @@ export function tagsMesh(file: readonly Member[]) {
       tags,
     });
   }
+  function deleteVolumes(): void {
+    for (const volume of [...host.engine.volumes.keys()]) {
+      host.engine.volumes.delete(volume);
+      commandOk(mesh, host, { command: 'volumeGone', volume });
+    }
+  }
   const digestAt = (name: string) => digestOf(specImage(serviceNamed(state(), name)!.spec)) ?? undefined;
   const digests = () => file.map((_, at) => digestAt(`shop_s${at}`));
   function skipDay(): void {
@@ -92,5 +100,17 @@ export function tagsMesh(file: readonly Member[]) {
     runFor(mesh, 10_000);
   }
   deploy();
-  return { mesh, skipDay, state, registry, informed, give, deploy, pullImages, digestAt, digests };
+  return {
+    mesh,
+    skipDay,
+    state,
+    registry,
+    informed,
+    give,
+    deploy,
+    pullImages,
+    deleteVolumes,
+    digestAt,
+    digests,
+  };
 }

@@ -12,6 +12,19 @@ import { blockAt, peer, planWith } from './plan.ts';
 const WIRING = { bridge: 'shoal0', mac: '02:42:00:00:00:01', mtu: 1_450, indexes: [4, 5], links: ['veth1'] };
 const RESIDENTS = [{ address: '10.208.1.2', circles: [0] }];
 
+/** Makes these scripts the only programs, and removes their folder after the test. */
+function putOnPath(dir: string, programs: Record<string, string>): void {
+  for (const [name, script] of Object.entries(programs)) {
+    writeFileSync(join(dir, name), `#!/bin/sh\n${script}\n`);
+    chmodSync(join(dir, name), 0o755);
+  }
+  vi.stubEnv('PATH', dir);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(dir, { recursive: true });
+  });
+}
+
 describe('the shortcut', () => {
   it('leads only to members of a network on hosts whose tunnel carries the largest packets', () => {
     const peers = [
@@ -95,19 +108,24 @@ it('a kernel that refuses the shortcut gets the firewall alone, and is not asked
     ip: `echo '${JSON.stringify(devices)}'`,
     nft: `case $(/bin/cat) in *netdev*) echo refused >>${dir}/calls; echo 'Not supported' >&2; exit 1 ;; esac; echo loaded >>${dir}/calls`,
   };
-  for (const [name, script] of Object.entries(programs)) {
-    writeFileSync(join(dir, name), `#!/bin/sh\n${script}\n`);
-    chmodSync(join(dir, name), 0o755);
-  }
-  vi.stubEnv('PATH', dir);
-  onTestFinished(() => {
-    vi.unstubAllEnvs();
-    rmSync(dir, { recursive: true });
-  });
+  putOnPath(dir, programs);
   const tables = openNftTables(() => undefined);
   const plan = planWith([], { circles: [{ members: [], targets: [] }], residents: RESIDENTS });
   await tables.rewire(plan.block);
   for (const next of [planWith([]), plan, { ...plan }]) await tables.program(next);
   expect(readFileSync(join(dir, 'calls'), 'utf8')).toBe('refused\nloaded\nloaded\n');
   expect(tables.hindrance()).toMatch(/Not supported$/);
+});
+
+it.each([
+  ['docker-bridges', "Docker's nftables backend has firewall rules"],
+  ['mine', 'this host has its own firewall rules'],
+])('says whose rules in the table %s keep the shortcut off', async (table, said) => {
+  const chain = '\tchain forward {\n\t\ttype filter hook forward priority filter; policy drop;\n\t}';
+  putOnPath(mkdtempSync(join(tmpdir(), 'shoal-shortcut-')), {
+    nft: `echo 'table ip ${table} {\n${chain}\n}'`,
+  });
+  const tables = openNftTables(() => undefined);
+  await tables.survey('10.208.0.0/12');
+  expect(tables.hindrance()).toContain(said);
 });

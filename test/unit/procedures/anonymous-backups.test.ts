@@ -179,3 +179,16 @@ it('`exclude` leaves out a volume that could be saved, and no risk remains for i
   expect(backupContents(state, plan)).toEqual({ volumes: [], leftOut, gaps: [] });
   expect(overallStatus(state).risks.map(({ kind }) => kind)).not.toContain('no-backup');
 });
+
+it('the written volume of a global service is a gap in the backup, unless it is excluded', async () => {
+  const mesh = await newMesh(2);
+  await mesh.order('POST /backups', { repository: from });
+  await mesh.deploy('s', [{ ...store(), Mode: { Global: {} } }]);
+  const gaps = () =>
+    backupContents(mesh.state(), backupPlans(mesh.state()).find(({ name }) => name === 's')!).gaps;
+  expect(gaps()).toEqual([]);
+  await write(mesh, 'rows');
+  expect(gaps()).toEqual([expect.stringContaining('s_store has different data on each host')]);
+  await mesh.order('POST /backups', { repository: from, exclude: ['s_store:/store'] });
+  expect(gaps()).toEqual([]);
+});

@@ -3,11 +3,14 @@ import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { actOnDrill } from '../../../agent/data/clone/drill.ts';
 import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { listDrills } from '../../../protocol/views/clone/drills.ts';
+import { stackHistory } from '../../../protocol/views/queries/deploys.ts';
 import { startAgent } from '../../../sim/machine/host.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { ask, carryOut, type Order } from './ask.ts';
+import { enter } from './fakes/life.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { createBed, kill, play } from './mesh.ts';
 import { PROCEDURES } from './procedures.ts';
@@ -37,6 +40,19 @@ async function shopWithBackup() {
   }
   return { bed, asker, home, answerTo };
 }
+
+describe('a scheduled drill', () => {
+  it('is an operation, so that consoles show it', async () => {
+    const { bed, asker } = await shopWithBackup();
+    const { member, life } = asker();
+    const action = { stack: 'shop' };
+    enter(life, () => void actOnDrill(member as never, action, new AbortController().signal));
+    const listed = () => member.operations.list().find(({ about }) => about?.action === 'drill');
+    expect(listed()).toMatchObject({ about: { name: 'shop' }, state: 'running', isCancellable: false });
+    await play(bed, LIMIT_MS, () => listed()?.endedAt);
+    expect(listed()).toMatchObject({ state: 'done' });
+  });
+});
 
 describe('a drill', () => {
   const drill = (body: object = {}): Order => ({
@@ -143,6 +159,20 @@ it('a backup names the stack that saves a volume, and creates no repository in p
   bed.repository.snapshots = null;
   expect(await run('shop')).toMatch(/^failed: .*no longer exists: .*`shoal backups run --init shop`/);
   expect(bed.repository.snapshots).toBeNull();
+});
+
+it('the history has who replaced a Compose project, also if that runs on another host', async () => {
+  const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-answers-')));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const procedure = PROCEDURES['replace-compose'];
+  const bed = createBed(root, procedure.mesh);
+  const shop = openShop(bed);
+  await play(bed, 3_000);
+  const story = await procedure.begin(bed, shop);
+  const asker = bed.machines.get(story.asker)!;
+  const query = { author: 'Ops', commit: 'abc1234', message: 'moved' };
+  await carryOut(bed, asker, { ...story.order, query });
+  expect(stackHistory(stateOf(asker.host), 'shop')).toMatchObject([query]);
 });
 
 it('the replacement of a Compose project says so if there is no such project', async () => {

@@ -217,3 +217,22 @@ it("keeps the mesh's setting until it is turned off, and leaves stacks without d
   await set({ beforeRelease: false });
   expect(await release(deployOf('v3'))).toMatchObject({ end: 'done', backups: 0 });
 });
+
+it.each([
+  ['a deploy', deployOf('bad', ON)],
+  ['an update', updateOf('crm_migrate', { image: 'app:bad' })],
+])('a migration that fails in %s offers the restore, and never its own rollback', async (_, failing) => {
+  const { bed, release, state } = await deployed(ON);
+  await release(deployOf('v2', ON));
+  bed.onStart = (_, container) => {
+    if (!container.labels['run']?.startsWith('crm_migrate')) return;
+    endContainer(container);
+    container.seen.exitCode = 1;
+  };
+  await release(failing);
+  const commands = listProblems(state()).flatMap(({ fixes = [] }) =>
+    fixes.flatMap((fix) => fix.command ?? []),
+  );
+  expect(commands).toContainEqual(expect.stringMatching(/^shoal restore crm .*--overwrite/));
+  expect(commands.filter((command) => command.startsWith('shoal rollback crm_migrate'))).toEqual([]);
+});

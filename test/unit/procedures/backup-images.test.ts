@@ -1,5 +1,6 @@
 /** A backup exports an image only if the repository lacks it, and `keep` spares each image that is needed. */
-import { expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
@@ -114,4 +115,32 @@ it('gives a backup a normal share of the processor only if somebody waits for it
   shares.clear();
   await play(mesh.bed, 600_000, () => shares.size > 0);
   expect([...shares]).toEqual([128]);
+});
+
+describe('the backup before a release', () => {
+  async function resticRuns(mesh: Mesh): Promise<string[]> {
+    const runs: string[] = [];
+    for (const { docker } of mesh.bed.machines.values())
+      vi.spyOn(docker.restics, 'set').mockImplementation((id, restic) => {
+        runs.push(restic.body.Cmd[0]!);
+        return Map.prototype.set.call(docker.restics, id, restic);
+      });
+    await mesh.order('POST /backups/:name/before-release', {}, { name: 'crm' });
+    return runs;
+  }
+
+  it('runs restic once to open, once for the volume, and once for the manifest', async () => {
+    const { mesh, exported } = await builtCrm({ beforeRelease: true });
+    await mesh.backUp('crm');
+    expect([await resticRuns(mesh), exported.length]).toEqual([['snapshots', 'backup', 'backup'], 2]);
+    const { backups } = await mesh.order<BackupInfo>('GET /backups/:name', undefined, { name: 'crm' });
+    expect(backups).toHaveLength(2);
+  });
+
+  it('removes the lock of a restic that was killed while it deleted', async () => {
+    const { mesh } = await builtCrm({ beforeRelease: true });
+    await mesh.backUp('crm');
+    mesh.bed.repository.hasStaleLock = true;
+    expect(await resticRuns(mesh)).toEqual(['snapshots', 'unlock', 'backup', 'snapshots', 'backup']);
+  });
 });

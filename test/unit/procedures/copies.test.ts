@@ -9,8 +9,8 @@ import { newMesh } from './crm.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine, PROJECTS } from './fakes/machine.ts';
 import { play } from './mesh.ts';
-import { faultsOf, hostsOf, problemsOn, type Scene, STOP_MS } from './sequences/copies.ts';
-import { COPY_STEPS, type CopyStep, deploy, drawCopyStep } from './sequences/copy-steps.ts';
+import { faultsOf, hostsOf, ownFilesOf, problemsOn, type Scene, STOP_MS } from './sequences/copies.ts';
+import { COPY_STEPS, type CopyStep, deploy, drawCopyStep, drawTaskStep } from './sequences/copy-steps.ts';
 import { openLedger, writingHosts } from './sequences/ledger.ts';
 import { wallOf, writersOf } from './sequences/oracle.ts';
 import { seedsOr } from './sequences/seeds.ts';
@@ -38,6 +38,7 @@ async function begin(seed: number, data: Data): Promise<Scene> {
     bed,
     volume,
     isAnonymous: data === 'anonymous',
+    replicas: 1,
     protection,
     ledger: openLedger(bed, () => scene.volume),
     pick: (choices) => choices[randomBelow(random, choices.length)]!,
@@ -60,8 +61,10 @@ async function begin(seed: number, data: Data): Promise<Scene> {
 async function take(scene: Scene, name: CopyStep): Promise<void> {
   const { diary } = scene;
   diary.push(`${isoText(wallOf(scene.bed)).slice(11, 19)} ${name}`);
-  await COPY_STEPS[name].take(scene);
-  const faults = await faultsOf(scene);
+  const step = COPY_STEPS[name];
+  const ownFiles = step.keepsContainers ? ownFilesOf(scene) : new Set<number>();
+  await step.take(scene);
+  const faults = await faultsOf(scene, ownFiles);
   if (faults.length > 0)
     expect.fail(
       [...faults.map((fault) => `law ${fault}`), ...diary, problemsOn(hostsOf(scene)[0]!)].join('\n'),
@@ -81,6 +84,9 @@ it.each<[string, Data, CopyStep[]]>([
   ['drains of an anonymous volume', 'anonymous', ['drain', 'drain', 'drain']],
   ['moves of an anonymous volume', 'anonymous', ['move', 'deploy', 'moveBack', 'removeCopy', 'move', 'use']],
   ['restores of an anonymous volume', 'anonymous', ['backup', 'restore', 'move', 'restore']],
+  ['a crash and a reboot', 'named', ['crash', 'reboot']],
+  ['a cancelled move', 'named', ['cancelMove', 'crash', 'move', 'cancelMove']],
+  ['a scale to several replicas', 'named', ['scale', 'deploy', 'crash', 'move']],
   ['a restore of a fenced volume', 'fenced', ['backup', 'restore', 'restore', 'restore']],
   ['a move onto a changed copy', 'named', ['move', 'outsider', 'moveBack']],
   [
@@ -122,4 +128,9 @@ it.each(seedsOr('1-3'))('keeps the law of copies for an anonymous volume with se
   const scene = await begin(seed, 'anonymous');
   for (let count = 0; count < LENGTH; count++) await take(scene, drawCopyStep(scene));
   if (scene.cutOff) await take(scene, 'heal');
+});
+
+it.each(seedsOr('1-3'))('keeps the law of copies for replicas and containers with seed %i', async (seed) => {
+  const scene = await begin(seed, seed % 3 === 0 ? 'anonymous' : 'named');
+  for (let count = 0; count < LENGTH; count++) await take(scene, drawTaskStep(scene));
 });

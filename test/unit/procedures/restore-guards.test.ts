@@ -39,6 +39,26 @@ function answerAs(mesh: string): void {
   for (const client of [http, https]) vi.spyOn(client, 'request').mockReturnValue({ end } as never);
 }
 
+it('a restore that needs a revoked grant is refused before it stops or replaces anything', async () => {
+  const mesh = await withCrm();
+  await mesh.order('POST /files', { kind: 'secret', name: 'mail_key', content: btoa('key'), stack: null });
+  const mailer = service('crm_mail', 'v1', []);
+  mailer.TaskTemplate.ContainerSpec.Secrets = [{ SecretName: 'mail_key', File: { Name: 'mail_key' } }];
+  await mesh.deploy('crm', [...crm('v1'), mailer]);
+  await mesh.backUp(MESH_BACKUP_NAME);
+  const grant = { stack: 'crm', grants: [{ kind: 'secret', name: 'mail_key' }] };
+  await mesh.order('POST /grants/revoke', grant);
+  await mesh.deploy('crm', [...crm('v1'), service('crm_mail', 'v2', [])]);
+  mesh.write('second');
+  const running = mesh.running();
+  const restore = () => mesh.restore('crm', { overwrite: true });
+  await expect(restore()).rejects.toThrow('`shoal stack grant crm --secret mail_key`');
+  expect([mesh.read(), mesh.running()]).toEqual([['second', 'second'], running]);
+  await mesh.order('POST /grants', grant);
+  await restore();
+  expect(mesh.read()).toEqual(['first', 'first']);
+});
+
 describe('a rehearsal', () => {
   it('stays one, and does not go live on its stale data', async () => {
     const old = await withCrm();

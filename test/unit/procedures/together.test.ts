@@ -4,6 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 import { standbysOf } from '../../../protocol/model/volumes/standbys.ts';
@@ -121,3 +122,34 @@ it.each(seeds(6))('an anonymous volume stays with its stack, and replicas spread
   await mesh.order('POST /stacks/:stack/recover', {}, params);
   expectPlaced();
 });
+
+/** Deploys three backends with an image each, and an app with three replicas. Returns the backends' hosts. */
+async function hostsOfBackends(seed: number, hint: 'mount' | 'dependency' | 'none'): Promise<Set<string>> {
+  const mesh = await newMesh(4, { seed });
+  const backends = VOLUMES.map((name) => service(name, 'v1', []));
+  for (const { Name, TaskTemplate } of backends) {
+    const Mounts = hint === 'mount' ? [{ Type: 'volume', Target: '/data' }] : [];
+    Object.assign(TaskTemplate.ContainerSpec, { Image: `${Name}:1`, Mounts });
+  }
+  const needs = { [DEPENDS_ON_LABEL]: VOLUMES.map((name) => `${name}:service_started`).join() };
+  const web = service('crm_web', 'v1', [], {}, hint === 'dependency' ? needs : {});
+  web.Mode = { Replicated: { Replicas: 3 } };
+  await mesh.deploy('crm', [...backends, web]);
+  const hostsOf = (names: string[]): string[] =>
+    [...mesh.bed.machines].flatMap(([host, { docker }]) =>
+      runningOn(docker).flatMap(({ labels }) => (names.includes(labels['run']!.split(' ')[0]!) ? host : [])),
+    );
+  expect([hostsOf(VOLUMES).length, new Set(hostsOf(['crm_web'])).size]).toEqual([3, 3]);
+  return new Set(hostsOf(VOLUMES));
+}
+
+it.each(seeds(3))('the anonymous volumes of a file begin on one host (seed %i)', async (seed) => {
+  expect((await hostsOfBackends(seed, 'mount')).size).toBe(1);
+});
+
+it.each(['none', 'dependency'] as const)(
+  'the backends of a file without a volume spread (%s)',
+  async (hint) => {
+    expect((await hostsOfBackends(1, hint)).size).toBe(3);
+  },
+);

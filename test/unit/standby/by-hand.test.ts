@@ -115,6 +115,18 @@ describe('a failover by hand', () => {
     expect(refusalOf(mesh, standbyHost, failOver(standbyHost, true))).toBeUndefined();
   });
 
+  it('is offered as `shoal recover` in the alert about the lost host', () => {
+    const { mesh, primary } = story(2, FENCED);
+    const value = { kind: 'webhook', url: 'https://ops.test/' };
+    commandOk(mesh, primary, { command: 'putObject', type: 'target', name: 'ops', value });
+    runFor(mesh, 6_000);
+    cutPower(primary);
+    runFor(mesh, 90_000);
+    const items = mesh.world.outside.received.flatMap(({ message }) => message.items);
+    const commands = items.flatMap(({ fixes = [] }) => fixes.flatMap(({ command }) => command ?? []));
+    expect(commands).toEqual(['shoal recover db']);
+  });
+
   it('needs no force on two hosts, where no automatic one is promised', () => {
     const { mesh, primary, standbyHost } = story(2, FENCED);
     cutPower(primary);

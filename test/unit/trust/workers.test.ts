@@ -154,7 +154,12 @@ describe('a secret', () => {
     restartWith(worker, {});
     runFor(mesh, 5_000);
     expect(hasProxy(stateOf(operator), worker.id)).toBe(false);
-    commandOk(mesh, operator, { command: 'setHostLabels', host: 'h2', set: {}, remove: ['shoal.ingress'] });
+    commandOk(mesh, operator, {
+      command: 'setHostLabels',
+      host: 'h2',
+      set: { 'shoal.ingress': 'true' },
+      remove: [],
+    });
     expect(hasProxy(stateOf(operator), worker.id)).toBe(true);
   });
 

@@ -31,7 +31,7 @@ interface Listed {
 }
 
 export interface DockerFreezer {
-  freeze(volume: string, means?: FreezeMethod): Promise<VolumeFreeze>;
+  freeze(volume: string, means?: FreezeMethod, isForMove?: boolean): Promise<VolumeFreeze>;
   freezeWriters(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
   /**
    * Pauses a container because this host has no lease for its volume, or unpauses it. Neither the end of a
@@ -40,10 +40,7 @@ export interface DockerFreezer {
   fence(name: string, isFrozen: boolean): Promise<void>;
   /** throws StartBlocked if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
-  /**
-   * Registers a start that is under way. A freeze waits for it, since the engine does not list its container
-   * yet.
-   */
+  /** Registers a start under way. A freeze waits for it, since the engine does not list it yet. */
   during<T>(volumes: readonly VolumePlan[] | undefined, start: Promise<T>): Promise<T>;
   /**
    * Call this before an exec, which the runtime refuses in a frozen container. Waits for a brief freeze, and
@@ -75,8 +72,8 @@ interface Freezer extends Parts {
   frozen: Map<string, () => Promise<void>>;
   /** starts under way, with the names of their volumes */
   starts: Map<Promise<unknown>, string[]>;
-  /** when containers were told to stop for a copy: Unix ms, by id */
-  halted: Map<string, number>;
+  /** when containers were told to stop for a copy, and when they then ended: Unix ms, by id */
+  halted: Map<string, { at: number; isForMove: boolean; endedAt?: number }>;
   /** ids of the containers that are paused because this host has no lease for their volume */
   fenced: Set<string>;
   /** resolves when the last brief freeze is over */
@@ -108,7 +105,7 @@ export function createDockerFreezer(parts: Parts): DockerFreezer {
   };
   const { frozen, starts, halted } = freezer;
   return {
-    freeze: (volume, means = 'pause') => freeze(freezer, volume, means),
+    freeze: (volume, means = 'pause', isForMove = false) => freeze(freezer, volume, means, isForMove),
     freezeWriters: (volumes, limitMs) => freezeWriters(freezer, volumes, limitMs),
     fence: (name, isFrozen) => fence(freezer, name, isFrozen),
     refuse(volumes) {
@@ -125,10 +122,12 @@ export function createDockerFreezer(parts: Parts): DockerFreezer {
     },
     mark(container) {
       const { id, state, endedAt = 0, stopGraceMs = DEFAULT_STOP_GRACE_MS } = container;
-      // A container that the watchdog has started again may end by itself much later.
-      const isHalted =
-        state === 'exited' && endedAt <= (halted.get(id) ?? -Infinity) + stopGraceMs + timing.removeMs;
-      return isHalted ? { ...container, isHalted } : container;
+      const halt = halted.get(id);
+      // A container that the watchdog or its task has started again may later end by itself.
+      if (!halt || state !== 'exited' || endedAt > halt.at + stopGraceMs + timing.removeMs) return container;
+      halt.endedAt ??= endedAt;
+      if (halt.endedAt !== endedAt) return container;
+      return { ...container, isHalted: true, ...(halt.isForMove && { isHaltedForMove: true }) };
     },
     resume: () => resume(freezer),
     async close() {
@@ -143,7 +142,8 @@ async function resume(freezer: Freezer): Promise<void> {
   if (frozen.size > 0) return;
   const takeOver = async ([id, means]: [string, FreezeMethod]): Promise<void> => {
     if (means === 'stop') {
-      halted.set(id, Date.now());
+      // The list has only containers whose data is still the same, as in a move.
+      halted.set(id, { at: Date.now(), isForMove: true });
       return list.remove([id]);
     }
     observer.pauses.begin(id, 'healthy');
@@ -171,7 +171,12 @@ async function fence(freezer: Freezer, name: string, isFrozen: boolean): Promise
   );
 }
 
-async function freeze(freezer: Freezer, volume: string, means: FreezeMethod): Promise<VolumeFreeze> {
+async function freeze(
+  freezer: Freezer,
+  volume: string,
+  means: FreezeMethod,
+  isForMove: boolean,
+): Promise<VolumeFreeze> {
   const { frozen, list, observer } = freezer;
   // Wait for a brief freeze: a move must not fail because a standby is being synced just now.
   if (frozen.has(volume)) await freezer.brief;
@@ -214,7 +219,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMethod): Pr
     if (still) throw new DockerFailed(`${nameOf(still)} is paused, because ${volume} is fenced on this host`);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
-    const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
+    const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means, isForMove)));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
   } catch (error) {
     await release();
@@ -343,13 +348,13 @@ const nameOf = ({ Names, Id }: Listed): string => (Names[0] ?? Id).replace(/^\//
  * Pauses a container, or stops it as `docker stop` does: by its stop signal, and by KILL after its grace
  * period.
  */
-async function hold(freezer: Freezer, user: Listed, means: FreezeMethod): Promise<void> {
+async function hold(freezer: Freezer, user: Listed, means: FreezeMethod, isForMove: boolean): Promise<void> {
   const { observer, list, halted } = freezer;
   const { health, stopGraceMs = DEFAULT_STOP_GRACE_MS } = await observer.ours(nameOf(user));
   // Failed health checks of a program that shuts down must not end its task either.
   observer.pauses.begin(user.Id, health);
   await list.add(user.Id, means);
-  if (means === 'stop') halted.set(user.Id, Date.now());
+  if (means === 'stop') halted.set(user.Id, { at: Date.now(), isForMove });
   await act(freezer, user.Id, means, stopGraceMs).catch((error) => {
     // Status 304: the container has ended by itself.
     if (!isStatus(error, 304)) throw error;

@@ -147,7 +147,7 @@ async function frame(source: Source, log: string, last: boolean): Promise<{ any:
     if (size < source.read) restart(source);
     let any = false;
     for (let chunks = 0; chunks < CHUNKS_AT_ONCE; chunks += 1) {
-      const chunk = await readChunk(raw, source.read);
+      const chunk = await readLogChunk(raw, source.read);
       source.read += chunk.length;
       const lines = chunk.length > 0 ? source.splitter.push(chunk) : last ? source.splitter.end() : [];
       any = (await append(log, source, lines, mtimeMs)) || any;
@@ -179,8 +179,11 @@ function restart(source: Source): void {
   source.splitter = lineSplitter();
 }
 
-async function readChunk(raw: FileHandle, position: number): Promise<Buffer> {
-  const { buffer, bytesRead } = await raw.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
+/** Allocates no more than the file has, since thousands of short logs may be read at once. */
+export async function readLogChunk(file: FileHandle, position: number): Promise<Buffer> {
+  const bytes = Math.min(CHUNK_BYTES, fstatSync(file.fd).size - position);
+  if (bytes <= 0) return Buffer.alloc(0);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(bytes), 0, bytes, position);
   return buffer.subarray(0, bytesRead);
 }
 

@@ -2,10 +2,9 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { withTimeout } from '../../../base/waiting.ts';
 import type { EngineLogLine, LogReadOptions } from '../contract.ts';
 import { lineSplitter, MAX_LOG_LINE_BYTES } from '../lines.ts';
-import type { OutputCollector } from './collect.ts';
+import { type OutputCollector, readLogChunk } from './collect.ts';
 import { processFilePaths } from './state.ts';
 
-const CHUNK_BYTES = 256 * 1024;
 /**
  * Longest line of the log file. It includes a timestamp, and each invalid UTF-8 byte takes three bytes there.
  */
@@ -81,10 +80,10 @@ function logReader(file: FileHandle | null): LogReader {
     isOpen: () => file !== null,
     async *read() {
       while (file) {
-        const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
-        if (bytesRead === 0) return;
-        position += bytesRead;
-        for (const { line: text } of splitter.push(buffer.subarray(0, bytesRead))) {
+        const chunk = await readLogChunk(file, position);
+        if (chunk.length === 0) return;
+        position += chunk.length;
+        for (const { line: text } of splitter.push(chunk)) {
           const [, atMs, letter, line = ''] = text.match(/^(\d+) ([oeOE]) (.*)$/s) ?? [];
           if (!letter) continue;
           const stream = 'oO'.includes(letter) ? 'stdout' : 'stderr';

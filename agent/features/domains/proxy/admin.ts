@@ -33,6 +33,9 @@ const IDS_AND_SECRETS = [
   '(?:[^/?#;]*[^/?#;A-Za-z._-]|[^/?#;]+[A-Z]|[^/?#;]{16})[^/?#;]*/?',
 ].join('|');
 
+const deleting = (...fields: string[]) =>
+  Object.fromEntries(fields.map((key) => [key, { filter: 'delete' }]));
+
 /**
  * One short line for each request: no client, no header of the request, and of the path only its first three
  * parts (rule E11).
@@ -51,9 +54,7 @@ const requestLog = (id: string): object => ({
     format: 'filter',
     wrap: { format: 'json', time_key: timestampFieldName(id), level_key: '', name_key: '', message_key: '' },
     fields: {
-      ...Object.fromEntries(
-        ['request', 'resp_headers', 'user_id', 'bytes_read'].map((key) => [key, { filter: 'delete' }]),
-      ),
+      ...deleting('request', 'resp_headers', 'user_id', 'bytes_read'),
       path: { filter: 'regexp', regexp: '(?s)^(/?[^/]{0,40}(/[^/]{0,40}){0,2}).*', value: '$1' },
       location: { filter: 'regexp', regexp: IDS_AND_SECRETS, value: '$1$2' },
     },
@@ -61,10 +62,15 @@ const requestLog = (id: string): object => ({
 });
 
 /** Caddy prepares each request for all of its logs, before it knows which of them write a line. */
-const WITHOUT_REQUEST = {
-  format: 'filter',
-  wrap: { format: 'json' },
-  fields: { request: { filter: 'delete' } },
+const WITHOUT_REQUEST = { format: 'filter', wrap: { format: 'json' }, fields: deleting('request') };
+
+/** An error names the domain, the method and the plain words of the path, but nothing of the visitor. */
+const WITHOUT_VISITOR = {
+  ...WITHOUT_REQUEST,
+  fields: {
+    ...deleting('request>remote_ip', 'request>remote_port', 'request>client_ip', 'request>headers'),
+    'request>uri': { filter: 'regexp', regexp: IDS_AND_SECRETS, value: '$1$2' },
+  },
 };
 
 /** `id` names the configuration, so that a later agent recognises it. */
@@ -79,7 +85,7 @@ export const caddyConfigJson = (id: string, apps: object): string =>
       logs: {
         default: { level: 'WARN', exclude: ['admin', ACCESS, ERRORS, PROXYING], encoder: WITHOUT_REQUEST },
         // Caddy gives this level to an error for which it has a page.
-        errors: { level: 'DEBUG', include: [ERRORS] },
+        errors: { level: 'DEBUG', include: [ERRORS], encoder: WITHOUT_VISITOR },
         requests: requestLog(id),
       },
     },

@@ -6,6 +6,7 @@ import type { BackupInfo } from '../../../../protocol/base/contract/backups.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { didYouMean } from '../../../../protocol/base/text/nearest.ts';
 import { nextHlc } from '../../../../protocol/base/time.ts';
+import { dryRunBackups } from '../../../../protocol/control/commands/data-plans.ts';
 import { meshBackupOf } from '../../../../protocol/model/objects/mesh-backup.ts';
 import { backupRequestType } from '../../../../protocol/model/objects/types/backup-request.ts';
 import { backupContents, NO_DATA_YET_REASON } from '../../../../protocol/views/backups/contents.ts';
@@ -55,6 +56,13 @@ function namedPlan(state: State, { params: { name = '' } }: ApiRequest): BackupP
   throw new ApiError('NOT_FOUND', `${name} has no scheduled backups${near || `: ${advice}`}`);
 }
 
+/** The named backup comes last. That of the mesh includes the stacks in its repository. */
+function plansToRun(state: State, request: ApiRequest): BackupPlan[] {
+  const named = namedPlan(state, request);
+  refusePausedBackup(state, named);
+  return named.kind === 'mesh' ? [...stackPlansInMeshRepo(state), named] : [named];
+}
+
 export const backupEndpoints = {
   'GET /backups': async (request) => ({
     data: readState(request, (state) => backupPlans(state).map((plan) => backupInfo(state, plan))),
@@ -68,6 +76,9 @@ export const backupEndpoints = {
     const newest = found.at(-1);
     return { data: { count: found.length, at: newest ? toIsoSecond(newest.at) : null } };
   },
+  'POST /backups/:name/run/plan': async (request) => ({
+    data: readState(request, (state) => dryRunBackups(state, plansToRun(state, request))),
+  }),
   'DELETE /backups': async (request) => {
     const settings = readState(request, meshBackupOf);
     if (!settings)
@@ -86,11 +97,9 @@ export const handleMeshBackupSetup = (request: ApiRequest<BackupContext & Core>)
 /** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */
 export function beginBackupRun(request: ApiRequest<BackupContext>): PlannedOperation<ApiAnswer<BackupInfo>> {
   const { init = false } = validateBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
-  const named = readState(request, (state) => namedPlan(state, request));
-  readState(request, (state) => refusePausedBackup(state, named));
-  const plans = named.kind === 'mesh' ? [...readState(request, stackPlansInMeshRepo), named] : [named];
+  const plans = readState(request, (state) => plansToRun(state, request));
   return {
-    title: `back up ${named.name}`,
+    title: `back up ${plans.at(-1)?.name}`,
     isCancellable: false,
     async run(report, cancelled) {
       for (const { name, id } of plans) {

@@ -11,6 +11,7 @@ import { planFailover } from '../../../../protocol/control/commands/volumes/fail
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { switchedStackProgress } from '../../../../protocol/views/release/switched-stack.ts';
 import { ApiError } from '../../../base/api-error.ts';
+import { type GivenUpContext, markGivenUpBackups } from '../../../data/restore/given-up.ts';
 import { askStandbyTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { StandbyContext } from '../../../data/standby/open.ts';
@@ -55,7 +56,7 @@ export const failoverEndpoints = {
       return runAuthorizedCommand(request, { command: 'keepFailover', stack: stackIn(request) });
     return action === 'undo' ? undo(request, force) : start(request, to, force);
   },
-} satisfies Partial<ApiHandlers<StandbyContext>>;
+} satisfies Partial<ApiHandlers<StandbyContext & GivenUpContext>>;
 
 async function planStart(request: ApiRequest<StandbyContext>, to: string | undefined) {
   const times = await askStandbyTimes(memberOf(request));
@@ -98,7 +99,7 @@ async function start(
 }
 
 async function undo(
-  request: ApiRequest<StandbyContext>,
+  request: ApiRequest<StandbyContext & GivenUpContext>,
   isForced: boolean,
 ): Promise<ApiAnswer<FailoverPlan>> {
   const stack = stackIn(request);
@@ -111,5 +112,12 @@ async function undo(
     throw new ApiError('UNREACHABLE', `the host of ${names[0]} does not answer: try again when it is back`);
   const missing = names.find((name) => !asked.answer.some((found) => found.name === name));
   if (missing) throw new ApiError('NOT_FOUND', `${missing} is missing on its host: is its disk mounted?`);
-  return runAuthorizedCommand(request, { command: 'undoFailover', stack, isForced });
+  const answer = await runAuthorizedCommand<FailoverPlan>(request, {
+    command: 'undoFailover',
+    stack,
+    isForced,
+  });
+  const volumes = answer.data.volumes.map(({ name }) => name);
+  const notes = [...answer.data.notes, ...(await markGivenUpBackups(memberOf(request), volumes))];
+  return { ...answer, data: { ...answer.data, notes } };
 }

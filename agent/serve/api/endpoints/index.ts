@@ -27,6 +27,7 @@ import {
   memberOf,
   readState,
 } from '../../requests/handler.ts';
+import { shipmentIn } from '../../requests/query.ts';
 import { accessRuleEndpoints } from './access.ts';
 import { beginAttach } from './attach.ts';
 import { stateBackupEndpoints } from './backup.ts';
@@ -129,7 +130,8 @@ type Operated = (request: ApiRequest<OperationParts>) => PlannedOperation<ApiAns
 
 /** Endpoints that check a request and return its operation. */
 export const OPERATION_HANDLERS = {
-  'POST /deploy/replace-compose': (request) => beginReplaceCompose(memberOf(request), request),
+  'POST /deploy/replace-compose': (request) =>
+    beginReplaceCompose(memberOf(request), request, shipmentIn(request.query)),
   'POST /repository/restore': (request) =>
     beginMeshRestore(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /repository/list': (request) => beginRepositoryListing(memberOf(request), request),

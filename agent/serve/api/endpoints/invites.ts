@@ -16,6 +16,7 @@ import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
+  planCommand,
   readState,
   runAuthorizedCommand,
 } from '../../requests/handler.ts';
@@ -47,6 +48,11 @@ function named(request: ApiRequest<Parts>, given: string): string | InviteRecord
   return inviteFromCertificate(parsed.certificate, sha256);
 }
 
+const removalOf = (request: ApiRequest<Parts>) => ({
+  command: 'removeInvites' as const,
+  invites: validateBody(removeBody, request.body).invites.map((one) => named(request, one)),
+});
+
 export const inviteEndpoints = {
   'POST /invite': async (request) => {
     const member = memberOf(request);
@@ -61,11 +67,6 @@ export const inviteEndpoints = {
     return { data: { invite: text, ...data } };
   },
   'GET /invites': async (request) => ({ data: readState(request, listInvites) }),
-  'POST /invites/remove': (request) => {
-    const given = validateBody(removeBody, request.body).invites;
-    return runAuthorizedCommand(request, {
-      command: 'removeInvites',
-      invites: given.map((one) => named(request, one)),
-    });
-  },
+  'POST /invites/remove': (request) => runAuthorizedCommand(request, removalOf(request)),
+  'POST /invites/remove/plan': (request) => planCommand(request, removalOf(request)),
 } satisfies Partial<ApiHandlers<Parts>>;

@@ -8,11 +8,12 @@ import { fileIdentity } from '../../../../protocol/base/formats/local-files.ts';
 import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import { directMountStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
 import {
+  type AbsentPath,
   type ComparedLocalFile,
   checkLocalFiles,
 } from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
-import { hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
+import { answeredOnly, hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
 import { existingPathsCall } from '../../../data/volumes/call-files.ts';
 import { askVolumes, type VolumeContext } from '../../../data/volumes/call-volumes.ts';
 import { gatherVolumeFindings } from '../../../data/volumes/find.ts';
@@ -33,7 +34,9 @@ const localFile = z.strictObject({
   inode: z.string(),
   builtInto: z.array(z.string()).optional(),
 });
-const localBody = deployBodyShape.required({ stack: true }).extend({ local: z.array(localFile) });
+const localBody = deployBodyShape
+  .required({ stack: true })
+  .extend({ local: z.array(localFile), required: z.array(z.string().startsWith('/')).default([]) });
 const foldersBody = z.strictObject({ folders: z.array(projectFolderShape) });
 
 const isHere = async ({ path, inode }: Pick<ClientBindSource, 'path' | 'inode'>): Promise<boolean> =>
@@ -41,7 +44,7 @@ const isHere = async ({ path, inode }: Pick<ClientBindSource, 'path' | 'inode'>)
 
 export const bindSourceEndpoints = {
   'POST /deploy/local-files': async (request) => {
-    const { local: named, files = [], ...rest } = validateBody(localBody, request.body);
+    const { local: named, required, files = [], ...rest } = validateBody(localBody, request.body);
     const wanted = authorize(request, {
       command: 'deploy' as const,
       ...rest,
@@ -52,16 +55,18 @@ export const bindSourceEndpoints = {
     // The answer tells which paths exist on the hosts, so a deployer may ask only about granted folders.
     const granted = restrictedUser(request.caller.user)?.mounts;
     const local = valid.filter(({ path }) => granted?.includes(path) ?? true);
-    if (local.length === 0) return { data: { notes: [] } };
+    const paths = required.filter((path) => isVolumeName(path) && (granted?.includes(path) ?? true));
+    if (local.length + paths.length === 0) return { data: { notes: [] } };
     const member = memberOf(request);
-    const [volumes, whole, inner] = await Promise.all([
+    const [volumes, whole, inner, absent] = await Promise.all([
       gatherVolumeFindings(member, wanted),
       compare(member, local),
       compareInside(member, granted ?? [], valid),
+      findAbsent(member, paths),
     ]);
     const compared = [...whole, ...inner];
     const notes = orFail(
-      readState(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)),
+      readState(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared, absent)),
     );
     return { data: { notes } };
   },
@@ -78,6 +83,17 @@ export const bindSourceEndpoints = {
     return { data };
   },
 } satisfies Partial<ApiHandlers<VolumeContext>>;
+
+async function findAbsent(member: VolumeContext, paths: string[]): Promise<AbsentPath[]> {
+  if (paths.length === 0) return [];
+  const answers = answeredOnly(await askVolumes(member, hostsNotLeft(member), LOOK_MS, paths));
+  return paths.map((path) => {
+    const lacking = answers.flatMap(({ host, answer }) =>
+      answer.some(({ name }) => name === path) ? [] : host,
+    );
+    return { path, lacking };
+  });
+}
 
 /** Compares the files that lie inside a deployer's folders. */
 async function compareInside(

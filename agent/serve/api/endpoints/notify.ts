@@ -79,11 +79,15 @@ function chosen(request: ApiRequest, wanted?: string[]): { name: string; value: 
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** An equal target keeps its name, so that a script which runs twice does not double each message. */
-function defaultName(request: ApiRequest, value: AlertTarget): string {
+/**
+ * An equal target keeps its name and its settings, so that a script which runs twice neither doubles each
+ * message nor stops a target of 0.8.
+ */
+const equalTarget = (request: ApiRequest, wanted: AlertTarget) =>
+  heldTargets(request).find(({ value }) => sameValue(value, { ...wanted, requiresTls: value?.requiresTls }));
+
+function freeName(request: ApiRequest, value: AlertTarget): string {
   const all = heldTargets(request);
-  const equal = all.find((one) => sameValue(one.value, alertTargetType.shape(value, '')));
-  if (equal) return equal.name;
   for (let number = 1; ; number++) {
     const free = number === 1 ? value.kind : `${value.kind}-${number}`;
     if (!all.some((one) => one.name === free)) return free;
@@ -130,10 +134,12 @@ export const alertEndpoints = {
   'GET /notify': async (request) => ({ data: readState(request, listAlertTargets) }),
   'POST /notify': async (request) => {
     const { name: given, ...rest } = validateBody(addBody, request.body);
-    const value = parseAlertTarget(rest);
-    if ('why' in value) throw new ApiError('BAD_REQUEST', value.why);
-    refuseExposed(request, value);
-    const name = given ?? defaultName(request, value);
+    const parsed = parseAlertTarget(rest);
+    if ('why' in parsed) throw new ApiError('BAD_REQUEST', parsed.why);
+    refuseExposed(request, parsed);
+    const equal = equalTarget(request, parsed);
+    const name = given ?? equal?.name ?? freeName(request, parsed);
+    const value = (name === equal?.name && equal.value) || parsed;
     const replaced = heldTargets(request).some((one) => one.name === name);
     const answer = await runAuthorizedCommand(request, {
       command: 'putObject',

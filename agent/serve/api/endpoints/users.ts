@@ -13,7 +13,13 @@ import { validateBody } from '../../../features/inputs/body.ts';
 import { lifetimeShape } from '../../../features/inputs/deploy-body.ts';
 import { sshKeyFingerprint } from '../../../features/users/account.ts';
 import { askAdmittedUsers, type SshAccountContext } from '../../../features/users/hosts.ts';
-import { type ApiHandlers, memberOf, readState, runAuthorizedCommand } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  memberOf,
+  planCommand,
+  readState,
+  runAuthorizedCommand,
+} from '../../requests/handler.ts';
 
 const names = (most: number) => z.array(z.string().max(most)).max(MAX_USER_SCOPES).optional();
 const userBody = z.strictObject({
@@ -79,6 +85,8 @@ export const userEndpoints = {
     );
     return { ...answer, data: { name, unconfirmed, notes: [] } };
   },
+  'POST /users/:name/remove/plan': (request) =>
+    planCommand(request, { command: 'removeUser', name: request.params['name'] ?? '' }),
   'POST /users/:name': async (request) => {
     const name = request.params['name'] ?? '';
     const update = validateBody(updateBody, request.body);
@@ -99,4 +107,6 @@ export const userEndpoints = {
     runAuthorizedCommand(request, { command: 'grant', ...validateBody(grantBody, request.body) }),
   'POST /grants/revoke': async (request) =>
     runAuthorizedCommand(request, { command: 'revoke', ...validateBody(grantBody, request.body) }),
+  'POST /grants/revoke/plan': async (request) =>
+    planCommand(request, { command: 'revoke', ...validateBody(grantBody, request.body) }),
 } satisfies Partial<ApiHandlers<SshAccountContext>>;

@@ -22,6 +22,7 @@ import { ApiError } from '../../../base/api-error.ts';
 import type { HostAnswer } from '../../../between/calls/ask-hosts.ts';
 import { type PartialMovesContext, withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartialMoves, removeNamedPartialMove } from '../../../data/move/remove-partial.ts';
+import { type GivenUpContext, markGivenUpBackups } from '../../../data/restore/given-up.ts';
 import { askStandbyTimes, withStandbySizes, withStandbyTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { StandbyContext } from '../../../data/standby/open.ts';
@@ -163,9 +164,11 @@ export const volumeEndpoints = {
       volume: name,
       ...confirmationIn(request.query),
     });
-    return { ...answer, data: { ...answer.data, restarting } };
+    const { volumes, notes = [] } = answer.data;
+    const unmarked = await markGivenUpBackups(memberOf(request), volumes);
+    return { ...answer, data: { ...answer.data, notes: [...notes, ...unmarked], restarting } };
   },
-} satisfies Partial<ApiHandlers<VolumeParts>>;
+} satisfies Partial<ApiHandlers<VolumeParts & GivenUpContext>>;
 
 const standbyHostText = (request: ApiRequest, volume: string): string =>
   readState(request, (state) => {

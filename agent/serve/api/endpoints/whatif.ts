@@ -10,8 +10,9 @@ import type { State } from '../../../../protocol/base/state.ts';
 import {
   dryRunAvailability,
   dryRunRestart,
-  dryRunVolumeHome,
+  dryRunVolumeHomes,
 } from '../../../../protocol/control/commands/change-plan.ts';
+import { dryRunDrainMoves, dryRunMove } from '../../../../protocol/control/commands/data-plans.ts';
 import { whatIfScenarios } from '../../../../protocol/control/whatif/answer.ts';
 import { findHost } from '../../../../protocol/model/services/find.ts';
 import { askWhatIf, type WhatIfContext } from '../../../data/standby/whatif.ts';
@@ -19,6 +20,7 @@ import { findServiceOrSlot } from '../../../features/gather/containers.ts';
 import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiHandlers, type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
+import { volumeHost } from './volume-data.ts';
 
 const hostNames = z.array(z.string().min(1).max(253)).max(1_000).optional();
 const whatIfBody = z.strictObject({ lose: hostNames, drain: hostNames });
@@ -54,14 +56,19 @@ export const whatIfEndpoints = {
   'POST /volumes/:volume/move/plan': (request) =>
     planned(request, (state) => {
       const host = orFail(findHost(state, validateBody(moveBody, request.body).to));
-      return dryRunVolumeHome(state, request.params['volume'] ?? '', host, true);
+      const volume = request.params['volume'] ?? '';
+      return dryRunMove(state, [volume], volumeHost(state, volume, 'read'), host);
     }),
+  'POST /hosts/:host/drain/plan': (request) =>
+    planned(request, (state) =>
+      dryRunDrainMoves(state, orFail(findHost(state, request.params['host'] ?? ''))),
+    ),
   'POST /volumes/:volume/restore/plan': (request) =>
     planned(request, (state) => {
       const { host } = validateBody(restoreBody, request.body ?? {});
       const volume = request.params['volume'] ?? '';
       const chosen =
         host === undefined ? (chooseRestoreHost(state, volume) ?? state.self) : findHost(state, host);
-      return dryRunVolumeHome(state, volume, orFail(chosen), false);
+      return dryRunVolumeHomes(state, new Map([[volume, orFail(chosen)]]));
     }),
 } satisfies Partial<ApiHandlers<WhatIfContext>>;

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Caller } from '../../../../protocol/base/contract/rights.ts';
-import { isLabelOfShoal, isPrivateLabel } from '../../../../protocol/model/services/values.ts';
+import { isLabelOfShoal, isPrivateLabel } from '../../../../protocol/base/formats/values.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import { lineSplitter } from '../../../drivers/engine/lines.ts';
 import { openEngineResponse } from '../engine.ts';

@@ -34,6 +34,7 @@ import {
 import { deployAfterBackup } from './backup-first.ts';
 import { readSwarm, requireSwarmMember, toSwarmError } from './core.ts';
 import { objectVersionParam, readSwarmBody } from './input.ts';
+import { withImageOfStackFile } from './moved-tags.ts';
 import { registryLoginFiles, registryLoginIn, takeFailedTagLookup } from './registry.ts';
 import { namedService } from './services.ts';
 
@@ -54,9 +55,10 @@ async function serviceBody(request: DockerRequest) {
 async function create(request: DockerRequest): Promise<DockerReply> {
   const { body: given, warnings } = await serviceBody(request);
   const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...given };
-  const spec = readSwarm(request, (state) => parseDockerClientSpec(state, body));
+  const sent = readSwarm(request, (state) => parseDockerClientSpec(state, body));
+  const { spec, warnings: ofImage } = await withImageOfStackFile(request, sent);
   const { id, findings } = await store(request, spec, 'new', { isOfFile: isOfStackDeploy(spec) });
-  const Warnings = [...warnings, ...warningsOf(findings)];
+  const Warnings = [...warnings, ...ofImage, ...warningsOf(findings)];
   return { status: 201, body: { ID: id, ...(Warnings.length > 0 && { Warnings }) } };
 }
 
@@ -75,7 +77,7 @@ async function update(request: DockerRequest): Promise<DockerReply> {
     throw new DockerError(400, `unrecognized rollback option ${rollback}: write previous`);
   const { spec, kept, isOfFile } = isRollback
     ? { spec: previousSpec(request, held), kept: [], isOfFile: false }
-    : changedSpec(request, held, body);
+    : await changedSpec(request, held, body);
   const edit = { id: held.id, version, isRollback };
   const asksRegistry = !isRollback && dropsDigest(held.spec, spec);
   const { changed, findings } = await store(request, spec, edit, { asksRegistry, isOfFile }).catch(
@@ -108,14 +110,17 @@ function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
 }
 
 /** `kept`: notes about the settings that stay although the client has not sent them. */
-function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>) {
+async function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>) {
   const given = readSwarm(request, (state) => parseDockerClientSpec(state, { Name: held.name, ...body }));
   if (given.Name !== held.name) throw new DockerError(501, 'renaming services is not supported');
-  const spec = readSwarm(request, (state) => mergeDockerClientSpec(state, held.spec, given, request.version));
+  const merged = (sent: ServiceSpec): ServiceSpec =>
+    readSwarm(request, (state) => mergeDockerClientSpec(state, held.spec, sent, request.version));
+  const settled = await withImageOfStackFile(request, given, merged(given));
   const settings = readSwarm(request, (state) => keptSettingWords(state, held.spec, given));
   const labels = unsaidSettingLabels(held.spec, given);
   const kept = [...keptSettingNotes(held.name, settings), ...keptLabelNotes(held.name, labels)];
-  return { spec, kept, isOfFile: isOfStackDeploy(given) };
+  kept.push(...settled.warnings);
+  return { spec: merged(settled.spec), kept, isOfFile: isOfStackDeploy(given) };
 }
 
 function keptSettingNotes(service: string, settings: string[]): string[] {

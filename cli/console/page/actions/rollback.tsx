@@ -19,12 +19,13 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
   const former = (history.data ?? [])
     .filter(({ current }) => !current)
     .map((one) => ({ ...one, failed: one.failed ?? one.updateFailure }));
-  // A second rollback would lead to the version that has just failed.
-  const hasReturned = history.data?.[0]?.returnsTo !== undefined;
+  // A second rollback would lead to the version that has just failed, and one to `returnsTo` changes nothing.
+  const returnsTo = history.data?.[0]?.returnsTo;
   const chosen =
     former.find((one) => one.number === number) ??
-    former.find((one) => one.isRollbackTarget && !hasReturned) ??
-    former.find(({ failed }) => !failed) ??
+    former.find((one) => one.isRollbackTarget && returnsTo === undefined) ??
+    former.find((one) => !one.failed && one.number !== returnsTo) ??
+    former.find((one) => !one.failed) ??
     former[0];
   const images = useCall('GET /images', chosen?.builtId ? {} : null);
   const isGone = chosen && images.data && isImageGone(chosen, images.data);

@@ -109,21 +109,21 @@ export function Confirm({
           <small>Equivalent command</small>
           <Command words={command} />
         </div>
-        {findings.length > 0 && (
-          <Notice tone="warn">
-            {findings.map(({ id, text }) => (
-              <p key={id}>
-                <Sentence text={text} />
-              </p>
-            ))}
-          </Notice>
-        )}
-        {error && (
-          <Notice tone="bad">
-            <Sentence text={error} />
-          </Notice>
-        )}
         <footer>
+          {findings.length > 0 && (
+            <Notice tone="warn">
+              {findings.map(({ id, text }) => (
+                <p key={id}>
+                  <Sentence text={text} />
+                </p>
+              ))}
+            </Notice>
+          )}
+          {error && (
+            <Notice tone="bad">
+              <Sentence text={error} />
+            </Notice>
+          )}
           <Button onClick={dialog.onClose}>Cancel</Button>
           <Button
             type="submit"

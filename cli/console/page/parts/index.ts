@@ -1,6 +1,6 @@
 /** The parts from which all screens are made. */
 export { now } from '../frame/clock.ts';
-export { links, navigate, replaceAddress } from '../frame/links.ts';
+export { changeQuery, links, navigate, replaceAddress } from '../frame/links.ts';
 export type { ScreenProps } from '../frame/screens.ts';
 export { isLive } from '../frame/view.ts';
 export { Age } from './age.tsx';

@@ -6,6 +6,7 @@ import { Button, Field } from './button.tsx';
 import { Confirm } from './dialog.tsx';
 
 const HOURS = { '1h': 1, '1d': 24, '7d': 168, '30d': 720 };
+const WORDS = { '1h': 'an hour', '1d': 'a day', '7d': 'a week', '30d': '30 days' };
 
 export function MuteButton({ problem: { kind, subject, text, mutedUntil } }: { problem: Problem }) {
   const [verb, setVerb] = useState<'Mute' | 'Unmute' | null>(null);
@@ -37,8 +38,10 @@ export function MuteButton({ problem: { kind, subject, text, mutedUntil } }: { p
                 value={period}
                 onChange={({ currentTarget }) => setPeriod(currentTarget.value as typeof period)}
               >
-                {Object.keys(HOURS).map((one) => (
-                  <option key={one}>{one}</option>
+                {Object.entries(WORDS).map(([key, words]) => (
+                  <option key={key} value={key}>
+                    {words}
+                  </option>
                 ))}
               </select>
             </Field>

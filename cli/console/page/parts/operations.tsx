@@ -1,5 +1,5 @@
 /**
- * The moves, restores, drains and drills of the agent, whoever has begun them. The tab keeps nothing of them.
+ * The moves, restores and other long changes of all hosts, whoever began them. The tab keeps none of them.
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { OperationInfo, OperationLine } from '../../../../protocol/base/contract/operations.ts';
@@ -23,7 +23,9 @@ const SHOWN_MS = 600_000;
 
 /** Lists the running operations of one action, and for each other name the last one, if it has just ended. */
 export function useOperations(action: Operation['about']['action']): Operation[] {
-  const { data = [] } = useCall('GET /operations', {}, [Math.floor(now.value / REFRESH_MS)]);
+  const { data = [] } = useCall('GET /operations', { query: { all: true } }, [
+    Math.floor(now.value / REFRESH_MS),
+  ]);
   // An operation that has only asked for consent never began.
   const all = data.filter(
     (one): one is Operation => one.about?.action === action && one.error?.kind !== 'unconfirmed',
@@ -39,17 +41,25 @@ export const isRunningOn = (operations: readonly Operation[], name: string): boo
 /** Only an admin may read the lines. Of those that say what happens now, the last one counts. */
 function useLines(id: string): OperationLine<unknown>[] {
   const [lines, setLines] = useState<OperationLine<unknown>[]>([]);
+  const [round, setRound] = useState(0);
   const mayRead = isLive.value && !link.value.isReadOnly && !restrictedUser(link.value.user);
   useEffect(() => {
     if (!mayRead) return undefined;
     setLines([]);
-    const line = (next: OperationLine<unknown>) =>
+    let isOver = false;
+    function line(next: OperationLine<unknown>): void {
+      isOver = 'result' in next || 'error' in next;
       setLines((last) => [
         ...last.filter((one) => !('progress' in one) && !('step' in one && !('progress' in next))),
         next,
       ]);
-    return stream('GET /operations/:operation', { params: { operation: id } }, { line, end() {} });
-  }, [id, mayRead]);
+    }
+    // The lines from another host can break off while this tab keeps its link.
+    function end(error?: Error): void {
+      if (!isOver && Object(error).code !== 'NOT_ALLOWED') setTimeout(() => setRound(round + 1), REFRESH_MS);
+    }
+    return stream('GET /operations/:operation', { params: { operation: id } }, { line, end });
+  }, [id, mayRead, round]);
   return lines;
 }
 

@@ -24,6 +24,8 @@ interface PlannedProps<R extends PlanRoute> extends Omit<ConfirmProps, 'asked'> 
   route: R;
   /** null while the dialog's fields describe no change */
   input: InputOf<R> | null;
+  /** true: the children show another dry run, so the button works without `input` */
+  hasOwnPlan?: boolean;
 }
 
 const EffectText = ({ text, hurts }: ChangeEffect) => (
@@ -54,7 +56,13 @@ function usePlan<R extends PlanRoute>(route: R, input: InputOf<R> | null) {
 }
 
 /** The button works only while the dry run of the present input is shown, and that was not refused. */
-export function ConfirmPlanned<R extends PlanRoute>({ route, input, children, ...confirm }: PlannedProps<R>) {
+export function ConfirmPlanned<R extends PlanRoute>({
+  route,
+  input,
+  hasOwnPlan = false,
+  children,
+  ...confirm
+}: PlannedProps<R>) {
   const { plan, error, isLoading, retry } = usePlan(route, input);
   // The last plan stays while the next one loads, so that the buttons keep their place.
   const last = useRef(plan);
@@ -65,7 +73,7 @@ export function ConfirmPlanned<R extends PlanRoute>({ route, input, children, ..
     <Confirm
       {...confirm}
       asked={findings.filter(({ level }) => level === 'ask')}
-      isReady={plan !== undefined && confirm.isReady !== false}
+      isReady={(hasOwnPlan || plan !== undefined) && confirm.isReady !== false}
       isDanger={confirm.isDanger === true || effects.some(({ hurts }) => hurts)}
     >
       {children}

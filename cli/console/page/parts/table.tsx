@@ -18,14 +18,18 @@ interface TableProps<Row> {
   empty?: ComponentChildren;
 }
 
+/** A phone has room for this many columns. With more, each cell gets a line of its own. */
+const MAX_NARROW_COLUMNS = 3;
+
 export function Table<Row>({ label, rows, keyOf, columns, empty }: TableProps<Row>) {
   if (rows.length === 0 && empty) return <>{empty}</>;
   const classes = columns.map(({ title, isNumber, isMinor }) =>
     [isNumber && 'is-number', isMinor && 'is-minor', title === '' && 'is-actions'].filter(Boolean).join(' '),
   );
+  const isStacked = columns.filter(({ isMinor }) => !isMinor).length > MAX_NARROW_COLUMNS;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a wide table scrolls, also by keyboard
-    <div class="table" tabIndex={0}>
+    <div class={isStacked ? 'table is-stacked' : 'table'} tabIndex={0}>
       <table aria-label={label}>
         <thead>
           <tr>
@@ -40,7 +44,7 @@ export function Table<Row>({ label, rows, keyOf, columns, empty }: TableProps<Ro
           {rows.map((row) => (
             <tr key={keyOf(row)}>
               {columns.map(({ title, cell }, at) => (
-                <td key={title} class={classes[at]}>
+                <td key={title} class={classes[at]} data-title={title}>
                   {cell(row)}
                 </td>
               ))}

@@ -6,9 +6,11 @@ import type { State } from '../../../base/state.ts';
 import type { RemovedFolder } from '../../../model/objects/types/removed-folders.ts';
 import { isAbsent } from '../../../model/services/deferred.ts';
 import { specImage } from '../../../model/services/image.ts';
-import { isGlobal, isOneOff, type Service } from '../../../model/services/read.ts';
+import { serviceTagOf } from '../../../model/services/newer-image.ts';
+import { isOneOff, type Service } from '../../../model/services/read.ts';
 import { rememberRemovedFolders, writtenMountsOf } from '../../../model/volumes/removed-folders.ts';
 import { versionsInUse } from '../../../views/queries/fallback-data.ts';
+import { chosenDigest } from '../../../views/queries/moved-tags.ts';
 import { type Change, specsAfterChange } from '../../guards/change.ts';
 import { prepareRemovedJobs } from './former-jobs.ts';
 
@@ -30,10 +32,20 @@ export function prepareRemovedFolders(state: State, change: Change): () => void 
 
 function writtenFolders(state: State, service: Service): RemovedFolder[] {
   const { spec, stack } = service;
-  if (isGlobal(spec) || isOneOff(service)) return [];
+  if (isOneOff(service)) return [];
   const program = imageRepository(specImage(spec));
+  const digest = chosenDigest(state, service);
+  const image = digest ? `${serviceTagOf(service)}@${digest}` : undefined;
   return writtenMountsOf(spec).map(({ path, target }) => {
     const [host = null, ...others] = hostsMounting(state, path);
-    return { path, stack, service: spec.Name, program, target, host: others.length === 0 ? host : null };
+    return {
+      path,
+      stack,
+      service: spec.Name,
+      program,
+      image,
+      target,
+      host: others.length === 0 ? host : null,
+    };
   });
 }

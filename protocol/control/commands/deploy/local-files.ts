@@ -9,6 +9,7 @@ import type { ClientBindSource } from '../../../base/contract/local-files.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { isPathWithin } from '../../../base/formats/folder.ts';
+import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import { slotIndex } from '../../../base/slot.ts';
@@ -38,6 +39,12 @@ export interface ComparedLocalFile extends ClientBindSource {
   isHere: boolean;
 }
 
+/** A path that shoal must not create, with the hosts that have answered that they lack it. */
+export interface AbsentPath {
+  path: string;
+  lacking: HostId[];
+}
+
 /** One service that mounts the file or folder, with the state before and after the deploy. */
 interface Use {
   before: State;
@@ -54,6 +61,7 @@ export function checkLocalFiles(
   before: State,
   command: DeployCommand,
   files: readonly ComparedLocalFile[],
+  absent: readonly AbsentPath[] = [],
 ): string[] | Failure {
   const after = copyState(before);
   const results = executeCommand(after, withAssumedBackup(command)) as DeployResult[] | Failure;
@@ -66,7 +74,8 @@ export function checkLocalFiles(
   const written = services.flatMap(({ spec }) => volumeSources(spec));
   const verdicts = services.flatMap((service) => {
     const uses = files.map((file): Use => ({ before, after, service, file }));
-    return missingFiles(uses, written) ?? uses.flatMap((use) => judge(use, written) ?? []);
+    const refusal = uncreatedPath(after, service, absent) ?? missingFiles(uses, written);
+    return refusal ?? uses.flatMap((use) => judge(use, written) ?? []);
   });
   const refusals = verdicts.flatMap((verdict) => (typeof verdict === 'string' ? [] : verdict.message));
   if (refusals.length === 0) return verdicts.filter((verdict) => typeof verdict === 'string');
@@ -104,6 +113,24 @@ function besideWriter(use: Use, home: HostId): Failure | string | null {
     'BAD_SPEC',
     `${inPlace(use, host)}, where it has to run to see what another service writes: copy it to ${file.path} on ${host}`,
   );
+}
+
+/** Refuses if the service would create a path with `create_host_path: false`, as Compose does. */
+function uncreatedPath(after: State, service: Service, absent: readonly AbsentPath[]): Failure | null {
+  for (const { path, lacking } of absent) {
+    if (hasTemplate(path) || !volumeSources(service.spec).includes(path)) continue;
+    const home = volumeHome(after, path);
+    const hosts = isGlobal(service.spec) ? specifiedSlots(after, service).map(slotIndex) : home && [home];
+    // Without a home, any host may run the service later, and one that has the path is preferred.
+    const isNowhere = knownHosts(after).every((host) => lacking.includes(host));
+    const without = lacking.filter((host) => (hosts ? hosts.includes(host) : isNowhere));
+    if (without.length === 0) continue;
+    return failure(
+      'BAD_SPEC',
+      `${service.name}: ${path} does not exist on ${sortedNames(after, without).join(', ')}, and its mount has \`create_host_path: false\`: create it there, or mount its disk`,
+    );
+  }
+  return null;
 }
 
 const MAX_NAMED = 3;

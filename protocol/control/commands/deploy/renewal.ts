@@ -7,7 +7,6 @@ import {
   wantedVersionClaims,
 } from '../../../auction/slots/rollout-rows.ts';
 import { slotsWhenStarted } from '../../../auction/slots/slots.ts';
-import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployedService, DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
@@ -48,7 +47,7 @@ export function withFailedRerun(state: State, held: Service | undefined, spec: S
 function mayFinishNow(state: State, held: Service, spec: ServiceSpec): boolean {
   if (held.spec.Labels?.[DONE_ON_EXIT_LABEL] || !spec.Labels?.[DONE_ON_EXIT_LABEL] || held.next?.spec)
     return false;
-  return updateProgressInfo(state, held, slotViewsOf(state, held)).update === 'paused';
+  return updateProgressInfo(state, held).update === 'paused';
 }
 
 /**

@@ -11,7 +11,7 @@ import { hostsWithConfirmedSite } from '../../../membership/verdict/behind-nat.t
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { hasSites, siteOf } from '../../../membership/verdict/sites.ts';
 import { isHostJoining } from '../../../membership/verdict/unproven.ts';
-import { saveObject } from '../../../model/objects/store.ts';
+import { deleteObject, saveObject } from '../../../model/objects/store.ts';
 import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../model/objects/types/encryption.ts';
 import {
   cannotEncryptText,
@@ -37,6 +37,15 @@ export function storeEncryption(state: State, value: unknown, name = ENCRYPTION_
   if (!refusal && isOn !== wasOn)
     emitEvent(state, { kind: isOn ? 'encryption.on' : 'encryption.off', host: null, by: state.self });
   return refusal;
+}
+
+/** Leaves the mesh without a setting, so that encryption turns on once it can (rule X11). */
+export function forgetEncryption(state: State): { removed: string } | Failure {
+  const refusal = refuseOff(state);
+  if (refusal) return refusal;
+  if (isMeshEncryptionOn(state)) emitEvent(state, { kind: 'encryption.off', host: null, by: state.self });
+  deleteObject(state, encryptionType, ENCRYPTION_OBJECT_NAME);
+  return { removed: ENCRYPTION_OBJECT_NAME };
 }
 
 function refuseOn(state: State): Failure | null {

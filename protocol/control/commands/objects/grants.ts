@@ -23,8 +23,6 @@ import { shortList } from '../../../base/text/few-of.ts';
 import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { newestFileVersion } from '../../../model/objects/files/versions.ts';
-import { saveObject } from '../../../model/objects/store.ts';
-import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { hasDomainRule } from '../../../network/domains/access/names.ts';
@@ -40,7 +38,7 @@ import {
   withCurrentAccessRules,
 } from '../../users/grants.ts';
 import { isBackupSecret } from '../../users/host-access.ts';
-import { storeGrants } from '../../users/record-grants.ts';
+import { saveGrants, storeGrants } from '../../users/record-grants.ts';
 
 function readGrants(stack: string, typed: readonly Grant[]): Grant[] | Failure {
   const fault =
@@ -132,7 +130,7 @@ export function grantToStack(state: State, stack: string, typed: readonly Grant[
     return one.kind === 'domain' ? { ...one, isByHand: true } : one;
   });
   const all = withCurrentAccessRules(state, stack, uniqueGrants([...held, ...added]));
-  const refusal = saveObject(state, stackGrantsType, stack, { grants: all });
+  const refusal = saveGrants(state, stack, { grants: all });
   if (refusal) return refusal;
   tell(state, 'stack.granted', stack, grants);
   const notes = grants.flatMap((one) => notesOn(state, stack, one));
@@ -159,12 +157,15 @@ function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
         'BAD_REQUEST',
         `${path} is private, but without its grant ${heir.Name} would answer it for everybody: if you want that, first deploy ${heir.Name} with \`${DOMAIN_ACCESS_LABEL}: public\``,
       );
-    notes.push(`${heir.Name} now answers ${path} for everybody`);
+    notes.push(`without the grant, ${heir.Name} answers ${path} for everybody`);
   }
   return notes;
 }
 
-/** Ends all grants of each port, domain or volume, whatever their limits. */
+/**
+ * Ends all grants of each port, domain or volume, whatever their limits. A dry run shows the same notes, so
+ * they must be true before and after.
+ */
 export function revokeFromStack(state: State, stack: string, typed: readonly Grant[]): GrantResult | Failure {
   const grants = readGrants(stack, typed);
   if (isFailure(grants)) return grants;
@@ -180,7 +181,7 @@ export function revokeFromStack(state: State, stack: string, typed: readonly Gra
       const advice = rest[0] ?? 'see `shoal stack grants`';
       return failure('NOT_FOUND', `${stack} has no grant of its own for ${grantText(one)}: ${advice}`);
     }
-    notes.push(...rest.map((advice) => `${grantText(one)} is still granted: ${advice}`));
+    notes.push(...rest.map((advice) => `${grantText(one)} stays granted: ${advice}`));
     const users = serviceNamesUsing(state, stack, one);
     if (users.length > 0)
       notes.push(`${grantText(one)} stays with ${shortList(users)} until a deploy drops it`);
@@ -193,9 +194,8 @@ export function revokeFromStack(state: State, stack: string, typed: readonly Gra
   if (isFailure(opened)) return opened;
   notes.push(...opened);
   const kept = ownStackGrants(state, stack).filter((one) => !ended.has(grantSubject(one)));
-  // An empty record stays, or a restore would take the grants for lost and bring them back.
-  if (kept.length === 0) saveObject(state, stackGrantsType, stack, { grants: [] });
-  else storeGrants(state, stack, kept);
+  // A record that is too full for the revocations must still lose the grants.
+  if (saveGrants(state, stack, { grants: kept, revoked: [...ended] })) storeGrants(state, stack, kept);
   tell(state, 'stack.revoked', stack, grants);
   return { stack, grants, notes };
 }

@@ -11,10 +11,14 @@ import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { objectTypeNamed } from '../../../model/objects/index.ts';
 import { deleteObject, loadObjects, saveObject } from '../../../model/objects/store.ts';
 import type { ObjectType } from '../../../model/objects/type.ts';
+import { keptRulesType } from '../../../model/objects/types/access.ts';
 import { encryptionType } from '../../../model/objects/types/encryption.ts';
+import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
 import { meshUserType } from '../../../model/objects/types/user.ts';
 import { isFailure, notFound } from '../../../model/services/find.ts';
-import { setEncryption } from './encryption.ts';
+import { restoreKeptRules } from '../../../network/domains/access/former.ts';
+import { restoreGrants } from '../../users/record-grants.ts';
+import { forgetEncryption, setEncryption } from './encryption.ts';
 
 /**
  * Services depend on files and networks, and Docker's clients on the version of the settings, so these have
@@ -24,12 +28,14 @@ function findType(word: string): ObjectType | Failure {
   const type = objectTypeNamed(word);
   if (!type)
     return failure('BAD_REQUEST', `this agent does not support objects of type '${word}': upgrade it`);
-  const isPlain = type !== encryptionType && (type.format === undefined || type.format === 'document');
+  const isPlain = type.format === undefined || type.format === 'document';
   return isPlain ? type : failure('BAD_REQUEST', `a ${word} has commands of its own: see \`shoal help\``);
 }
 
 export function putObject(state: State, command: Extract<Command, { command: 'putObject' }>): Failure | null {
   if (command.type === encryptionType.type) return setEncryption(state, command.name, command.value);
+  if (command.type === stackGrantsType.type) return restoreGrants(state, command.name, command.value);
+  if (command.type === keptRulesType.type) return restoreKeptRules(state, command.name, command.value);
   const type = findType(command.type);
   const refusal = isFailure(type) ? type : saveObject(state, type, command.name, command.value);
   if (!refusal && type === meshUserType)
@@ -47,6 +53,7 @@ export function removeObject(
   state: State,
   { type: word, name }: Extract<Command, { command: 'removeObject' }>,
 ): { removed: string } | Failure {
+  if (word === encryptionType.type) return forgetEncryption(state);
   const type = findType(word);
   if (isFailure(type)) return type;
   if (deleteObject(state, type, name)) return { removed: name };

@@ -5,7 +5,7 @@ import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';
 import type { State } from '../../../base/state.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { olderPredecessors } from '../../../model/services/releases/older-renames.ts';
+import { olderPredecessors } from '../../../model/services/releases/older.ts';
 import type { DeployedChange } from '../../../views/queries/deploys.ts';
 import { revivedSpec } from '../../change/successors-rule.ts';
 import { refuseLostFileVersions } from '../../guards/lost-files.ts';

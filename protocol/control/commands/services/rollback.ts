@@ -1,6 +1,5 @@
 /** Rolls one service back to an earlier version (rules C23, C51). */
 
-import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
@@ -11,7 +10,7 @@ import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { askedRelease } from '../../../model/services/releases/list.ts';
-import { serviceVersions, versionNumbered } from '../../../model/services/releases/numbers.ts';
+import { serviceVersions } from '../../../model/services/releases/numbers.ts';
 import type { Release } from '../../../model/services/releases/record.ts';
 import { withSetup } from '../../../model/services/releases/setup.ts';
 import { rollbackTarget } from '../../../model/services/releases/way-back.ts';
@@ -37,11 +36,12 @@ export function rollbackService(
   if (stale) return stale;
   // Repeating a rollback while it waits must not undo it.
   if (to === undefined && isReturning(state, service, allowDowntime)) return unchangedResult(service);
-  const present = serviceVersions(state, service.id).at(-1)!;
+  const versions = serviceVersions(state, service.id);
+  const present = versions.at(-1)!;
   // A release that still waits is the last change.
   const plain = service.next?.spec ? present : rollbackTarget(service);
-  const made = to === undefined ? plain : versionNumbered(state, service.id, to);
-  if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
+  const made = to === undefined ? plain : versions.find(({ number }) => number === to);
+  if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(versions, to)}`);
   if (to === undefined && present.deploy?.takesBack && made.number !== present.number)
     return failure(
       'BAD_REQUEST',
@@ -59,7 +59,7 @@ export function rollbackService(
 
 function isReturning(state: State, service: Service, allowDowntime: boolean | undefined): boolean {
   if (service.next?.spec) return askedRelease(service.releases)?.deploy?.kind === 'rollback';
-  const { heldBackBy } = updateProgressInfo(state, service, slotViewsOf(state, service));
+  const { heldBackBy } = updateProgressInfo(state, service);
   return Boolean(allowDowntime && service.isRollback && heldBackBy);
 }
 
@@ -98,10 +98,8 @@ function returnTo(
   return result;
 }
 
-function missing(state: State, { id }: Service, to: number | undefined): string {
+function missing(versions: readonly Release[], to: number | undefined): string {
   if (to === undefined) return 'earlier version: it has not changed since it was created';
-  const numbers = serviceVersions(state, id)
-    .map(({ number }) => number)
-    .reverse();
+  const numbers = versions.map(({ number }) => number).reverse();
   return `version ${to}: its history has ${numbers.join(', ')}`;
 }

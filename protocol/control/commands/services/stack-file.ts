@@ -6,6 +6,7 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { deleteObject, loadObject, saveObject } from '../../../model/objects/store.ts';
 import { backedUpReleasesType } from '../../../model/objects/types/backed-up-releases.ts';
+import { begunRestoreType } from '../../../model/objects/types/begun-restore.ts';
 import { stackDeploysType } from '../../../model/objects/types/stack-deploys.ts';
 import { composeFileType } from '../../../model/objects/types/stack-file.ts';
 import { findStack, isFailure, stackServices } from '../../../model/services/find.ts';
@@ -52,6 +53,6 @@ export function storeComposeFile(
 export function removeStackRecords(state: State, removed: readonly Service[]): void {
   for (const stack of new Set(removed.flatMap((one) => one.stack ?? [])))
     if (stackServices(state, stack).every((one) => removed.includes(one)))
-      for (const type of [stackDeploysType, composeFileType, backedUpReleasesType])
+      for (const type of [stackDeploysType, composeFileType, backedUpReleasesType, begunRestoreType])
         deleteObject(state, type, stack);
 }

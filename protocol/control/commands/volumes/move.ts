@@ -43,6 +43,7 @@ import {
   slotVolumes,
 } from '../../../model/volumes/of-slot.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
+import { isWorker } from '../../../rows/records/member.ts';
 import { rateByCompanions } from '../../../views/backups/companions.ts';
 import { fallbackUsersOf, sourcesHiddenBy } from '../../../views/queries/fallback-data.ts';
 
@@ -56,16 +57,21 @@ export interface VolumeMove {
 /** The maximum number of hosts whose reasons one error lists. */
 const MAX_REASONS = 3;
 
-/** Says what has to be copied from this host, or why the tasks could not run on the other one. */
-export function checkVolumeMove(state: State, volume: string, to: HostId): VolumeMove | Failure {
-  const { self } = state;
+/** Says what has to be copied, or why the tasks could not run on `to`. Only a dry run names a `from`. */
+export function checkVolumeMove(
+  state: State,
+  volume: string,
+  to: HostId,
+  from = state.self,
+): VolumeMove | Failure {
+  const isHere = from === state.self;
   const target = hostName(state, to);
-  if (state.identity.role !== 'operator')
+  if (isHere ? state.identity.role !== 'operator' : isWorker(state.table, from))
     return failure(
       'NOT_ALLOWED',
-      `${hostName(state, self)} joined as a worker, so it cannot move data to another host`,
+      `${hostName(state, from)} joined as a worker, so it cannot move data to another host`,
     );
-  if (to === self) return failure('BAD_REQUEST', `${volume} is already on ${target}`);
+  if (to === from) return failure('BAD_REQUEST', `${volume} is already on ${target}`);
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
   const users = tasksMovingWith(state, volume);
   const anonymous = anonymousUseOf(state, volume);
@@ -87,20 +93,20 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
       `volume ${bound.name} has a driver or options of its own: copy its files directly from where they are stored`,
     );
   const folders = volumes.filter(isBindPath);
-  const tied = refuseUnmovable(state, folders, [self, to]);
+  const tied = refuseUnmovable(state, folders, [from, to]);
   if (tied) return tied;
-  const stray = volumes.find((name) => volumeHome(state, name) !== self);
+  const stray = volumes.find((name) => volumeHome(state, name) !== from);
   if (stray !== undefined)
-    return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);
+    return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, from)}`);
   const unsettled = volumes.find(
-    (name) => mustInstallStandby(state, name) || isCopySuperseded(state, name, to),
+    (name) => mustInstallStandby(state, name, from) || isCopySuperseded(state, name, to),
   );
   if (unsettled !== undefined)
     return failure(
       'BUSY',
       `the failover of ${unsettled} is not complete on both hosts: try again in a moment`,
     );
-  const unleased = whyNoVolumeLease(state, volumes);
+  const unleased = isHere ? whyNoVolumeLease(state, volumes) : null;
   if (unleased !== null) return failure('BUSY', unleased);
   const candidate = emptyCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
@@ -140,12 +146,12 @@ export function refuseFallbackData(state: State, volumes: readonly string[]): Fa
 }
 
 /** The host that suits the tasks of this volume best. */
-export function bestMoveTarget(state: State, volume: string): HostId | Failure {
+export function bestMoveTarget(state: State, volume: string, from = state.self): HostId | Failure {
   const [user] = tasksTiedToVolume(state, volume);
   const hosts = candidatesOf(state);
-  const able = hosts.filter(({ host }) => !isFailure(checkVolumeMove(state, volume, host)));
+  const able = hosts.filter(({ host }) => !isFailure(checkVolumeMove(state, volume, host, from)));
   // The whole stack would follow its data to another site (rule C61).
-  const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
+  const near = able.filter(({ site }) => site === confirmedSiteOf(state, from));
   const allowed = near.length > 0 ? near : able;
   // A host refuses to replace a folder with writes of its own (rule D20).
   const volumes = [volume, ...tasksMovingWith(state, volume).flatMap(({ names }) => names)];
@@ -156,8 +162,8 @@ export function bestMoveTarget(state: State, volume: string): HostId | Failure {
   const takers = usable.filter(({ host }) => rate(host) === most);
   const best = user ? bestCandidate(takers, singleTaskRequest(user.service, user.slot), hosts) : takers[0];
   if (best) return best.host;
-  const others = liveHosts(state).filter((host) => host !== state.self);
-  const refusals = others.map((host) => checkVolumeMove(state, volume, host)).filter(isFailure);
+  const others = liveHosts(state).filter((host) => host !== from);
+  const refusals = others.map((host) => checkVolumeMove(state, volume, host, from)).filter(isFailure);
   const [first] = refusals;
   if (!first) return failure('UNREACHABLE', `there is no other host for ${volume}`);
   const reasons = [...new Set(refusals.map(({ message }) => message))].slice(0, MAX_REASONS);

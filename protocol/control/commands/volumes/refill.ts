@@ -9,7 +9,7 @@ import {
   chooseRestoreHost,
   feasibleRestoreHosts,
 } from '../../../auction/placement/lost-data.ts';
-import type { AnonymousVolumeInBackup } from '../../../base/contract/backup.ts';
+import type { AnonymousVolumeInBackup, RestoreScope } from '../../../base/contract/backup.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -84,6 +84,7 @@ export function planVolumeRestore(
   volumes: readonly BackedUpVolume[],
   findings: RestoreFindings,
   labels?: readonly RestoredHostLabels[],
+  scope?: RestoreScope,
 ): RestoreDecision[] | Failure {
   const after = copyState(state);
   after.foundLacks = findings.lacks;
@@ -96,7 +97,7 @@ export function planVolumeRestore(
     const present = plan[at];
     if (present && 'host' in present) writeHome(after, volume, present.host, true);
   }
-  const refusal = addServices(after, specs) ?? (labels && refuseUnplaced(after, specs));
+  const refusal = addServices(after, specs, scope) ?? (labels && refuseUnplaced(after, specs));
   if (refusal) return refusal;
   const everywhere = volumes.find(({ name }) => isOnEachHost(after, name))?.name;
   if (everywhere !== undefined)
@@ -125,9 +126,9 @@ const neighboursOf = (volume: BackedUpVolume, all: readonly BackedUpVolume[]): s
 const openOf = (plan: readonly (RestoreDecision | null)[]): number[] =>
   [...plan.keys()].filter((at) => !plan[at]);
 
-function addServices(after: State, services: ServiceSpec[]): Failure | null {
+function addServices(after: State, services: ServiceSpec[], scope?: RestoreScope): Failure | null {
   if (services.length === 0) return null;
-  const command = { command: 'deploy', stack: null, services, exact: true } as const;
+  const command = { command: 'deploy', stack: null, services, exact: true, scope } as const;
   const results = executeCommand(after, command) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
   for (const service of results.flatMap(({ id }) => readService(after.table, id) ?? []))

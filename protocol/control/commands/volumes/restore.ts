@@ -10,6 +10,8 @@ import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { deleteObject } from '../../../model/objects/store.ts';
+import { begunRestoreType } from '../../../model/objects/types/begun-restore.ts';
 import { isFailure, stackServices } from '../../../model/services/find.ts';
 import { isStopped, type Service, serviceIdOf } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
@@ -52,7 +54,7 @@ export function restoreWriterSuccessions(
 
 /**
  * The restored data has what these jobs wrote. A release that waits for one of them is newer than that data,
- * so it must not start.
+ * so it must not start. The last call of a restore has `endedAt`.
  */
 export function settleRestoredJobs(
   state: State,
@@ -66,6 +68,7 @@ export function settleRestoredJobs(
   });
   if (isFailure(applied)) return applied;
   for (const service of stopped) if (jobs.includes(service.name)) recordFinished(state, service, endedAt);
+  if (endedAt !== undefined) deleteObject(state, begunRestoreType, stack);
   return null;
 }
 

@@ -24,7 +24,7 @@ import {
   planFirstSeenAt,
   SHORT_BACKUP_ID_LENGTH,
 } from '../../../views/backups/status.ts';
-import { isRevertedDataInUse } from '../../../views/backups/superseded.ts';
+import { isRevertedDataInUse, whyHalfRestored } from '../../../views/backups/superseded.ts';
 import type { Duty } from '../duty.ts';
 
 export interface BackupAction {
@@ -99,6 +99,7 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
     if (!isUrgent && !isDue && memory.begun === null) return { memory };
     if (whyBackupsPaused(state, plan.settings.to) !== null || awaitsStackBackups(state, plan))
       return { memory };
+    if ((!isUrgent || request.isRenewal) && whyHalfRestored(state, plan) !== null) return { memory };
     // Wait for the test of the repository, since only that test creates it (rule U11).
     if (repositoryTestStatus(state, plan).state === 'running') return { memory };
     const at = scheduleNow(state);

@@ -4,6 +4,7 @@ import { flag, list, object, oneOf, optional, text } from '../../../base/wire/sh
 import type { ObjectType } from '../type.ts';
 
 export const MAX_STACK_GRANTS = 1_500;
+export const MAX_REVOKED_GRANTS = 200;
 
 export interface StoredGrant extends Grant {
   /** An admin has deployed it both to a service that counts as root and to one that does not. */
@@ -20,9 +21,18 @@ const grant = object({
   isByHand: optional(flag),
 });
 
-export const stackGrantsType: ObjectType<{ grants: StoredGrant[] }> = {
+export interface StackGrants {
+  grants: StoredGrant[];
+  /** What an admin has ever revoked, as `grantSubject` writes it, the newest last. No restore grants it. */
+  revoked?: string[] | undefined;
+}
+
+export const stackGrantsType: ObjectType<StackGrants> = {
   type: 'stack-grants',
-  shape: object({ grants: list(grant, MAX_STACK_GRANTS) }),
+  shape: object({
+    grants: list(grant, MAX_STACK_GRANTS),
+    revoked: optional(list(text(5_100), MAX_REVOKED_GRANTS)),
+  }),
   names: { pattern: /^[a-zA-Z0-9][\w.-]{0,99}\*?$/, advice: "write a stack, or a pattern such as 'pr-*'" },
   equalNames: 'newer',
   sealedFor: null,

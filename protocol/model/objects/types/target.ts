@@ -1,6 +1,6 @@
 /** A target of alerts. Its address is a password in itself, so only operator hosts can read it. */
 import { ALERT_TARGET_KINDS, type AlertTarget } from '../../../base/contract/notify.ts';
-import { integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
+import { flag, integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.ts';
 import { urlShape } from './shapes.ts';
 
@@ -11,6 +11,7 @@ export const alertTargetType: ObjectType<AlertTarget> = {
     url: urlShape,
     to: optional(list(text(254), 20)),
     from: optional(text(254)),
+    requiresTls: optional(flag),
     everyMs: optional(integer(1_000)),
   }),
   names: PLAIN_NAME_RULE,

@@ -13,10 +13,6 @@ export const serviceVersions = ({ table }: State, id: string): Release[] =>
 export const latestVersionNumber = ({ table }: State, id: string): number =>
   releasesOf(table, id)?.current.number ?? 0;
 
-/** Returns undefined if that version is no longer kept. */
-export const versionNumbered = (state: State, id: string, number: number): Release | undefined =>
-  serviceVersions(state, id).find((version) => version.number === number);
-
 /** The number under which the history lists the version of each generation. */
 export function versionNumbers(state: State, id: string): Map<Generation, number> {
   return new Map(

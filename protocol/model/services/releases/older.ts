@@ -1,6 +1,6 @@
 /**
- * Reads what shoal 0.8 and earlier have stored about a service's past: its former versions, and its automatic
- * rollback. Hosts of 0.8 still write these rows while a mesh is upgraded.
+ * Reads what shoal 0.8 and earlier have stored about a service's past: its former versions, its renames and
+ * its automatic rollback. Hosts of 0.8 still write these rows while a mesh is upgraded.
  */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -34,6 +34,7 @@ import { isSameSetup, setupOf } from './setup.ts';
 const GROUPS = Array.from({ length: 10 }, (_, at) => `Former.${at}`);
 /** the containers before the last change, which is all that 0.1 has kept */
 const PREVIOUS_GROUP = 'Previous';
+const PREDECESSORS_GROUP = 'Former.predecessors';
 
 /** True for the rows that are kept for a rollback or a later release. */
 export const isHistoryGroup = (group: string): boolean =>
@@ -111,3 +112,12 @@ export function olderRollback(table: Table, id: string, written: ServiceSpec, ve
 
 /** True if this is such a rollback, so that the field groups do not say what runs. */
 export const hasOlderRollback = ({ undo, row }: Release): boolean => undo !== undefined && !row;
+
+const predecessorsShape = object({ services: list(object({ spec: plainObject })) });
+
+/** Lists the services that a rename has removed, and has stored with their successor. */
+export function olderPredecessors(table: Table, id: string): ServiceSpec[] {
+  const value = latestEntry(table, 'service', id, PREDECESSORS_GROUP)?.body.value;
+  const { services = [] } = readIfValid(predecessorsShape, value, PREDECESSORS_GROUP) ?? {};
+  return services.flatMap(({ spec }) => (isReadableSpec(spec) ? spec : []));
+}

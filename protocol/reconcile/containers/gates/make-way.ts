@@ -41,6 +41,7 @@ export const freeExclusiveResourcesGate: StartGate = (state, { service, work, pl
     seen.name !== work.container &&
     ((writes && slotOfContainer(seen) === work.slot) || anonymousIn(seen).some((one) => inherited.has(one)));
   const endsFirst = awaitsEnd || (!writes && isDeployJob(state, service));
+  if (wanted.size + inherited.size === 0 && !writes && !endsFirst) return 'go';
   // Both containers of a restart have one claim, so `stop-first.ts` does not see the former one.
   const isFormer = ({ name, claim }: ObservedContainer): boolean =>
     endsFirst && name !== work.container && claim === claimId(work.slot, work.generation);

@@ -113,7 +113,7 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: (seen) => has(seen.earlier.at(-1) ?? seen, '--pull missing') && is(seen, 'started', '', 'new'),
   },
   {
-    says: 'Only `up` repeats a finished job, in a new container, if you name it, change it or give it a bind mount. Small read-only project paths only count when they change.',
+    says: 'Only `up` repeats a finished job: if you name it, change it or give it a bind mount. A small read-only project mount counts only when its files change.',
     scripts: ['jobs'],
     allows: isFinishedJob,
   },

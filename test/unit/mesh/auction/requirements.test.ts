@@ -5,6 +5,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { HostRequirement } from '../../../../protocol/base/engine.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -55,6 +56,33 @@ it('a task waits for its device, and starts once somebody has plugged it in', ()
   hostOf(mesh, 2).engine.lacks.clear();
   runFor(mesh, 15_000);
   expect(holders(mesh)).toEqual(['h2']);
+});
+
+it('a waiting task names all the paths that it lacks, so that none comes to light later', () => {
+  const mesh = readyMesh(2);
+  for (const { engine } of mesh.hosts) engine.lacks.add(STICK).add('path:/srv/sounds');
+  deploy(
+    mesh,
+    hostOf(mesh, 1),
+    reading([{ Type: 'bind', Source: '/srv/sounds', Target: '/in', ReadOnly: true }]),
+  );
+  runFor(mesh, 10_000);
+  const state = stateOf(hostOf(mesh, 1));
+  const [task] = serviceTasks(state, [...state.services.values()][0]!);
+  expect(task?.message).toBe('no host has /dev/ttyUSB0 or /srv/sounds');
+});
+
+it.each([
+  [['/srv/sounds', '/srv/my art'], "mkdir -p /srv/sounds '/srv/my art'"],
+  [['/srv/sounds', '/dev/snd'], null],
+])('the fix for a task that lacks %j creates only plain folders', (paths, expected) => {
+  const mesh = readyMesh(2);
+  for (const { engine } of mesh.hosts) for (const path of paths) engine.lacks.add(`path:${path}`);
+  const mounts = paths.map((Source) => ({ Type: 'bind', Source, Target: Source, ReadOnly: true }));
+  deploy(mesh, hostOf(mesh, 1), reading(mounts));
+  runFor(mesh, 70_000);
+  const [problem] = listProblems(stateOf(hostOf(mesh, 1)));
+  expect(problem?.fixes?.[0]?.command).toBe(expected);
 });
 
 it('the data of a task begins on a host that has what the task needs', () => {

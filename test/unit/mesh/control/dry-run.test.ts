@@ -125,6 +125,23 @@ it('promises only hosts that have what a new service needs, and names one that h
   expect(planned(null)?.findings).toEqual([finding('unchecked-host', 'h2')]);
 });
 
+it('names all missing folders of each service', () => {
+  const first = hostOf(readyMesh(1), 1);
+  const services = ['web', 'chat'].map((name) => {
+    const Mounts = ['a', 'b'].map((one) => ({
+      Type: 'bind',
+      Source: `/srv/${name}/${one}`,
+      Target: `/${one}`,
+      ReadOnly: true,
+    }));
+    return serviceSpec(name, 1, { TaskTemplate: { ContainerSpec: { Image: 'web:1', Mounts } } });
+  });
+  const needed = requirementsToCheck(stateOf(first), { command: 'deploy', stack: null, services });
+  expect(
+    plan(first, services, false, new Map([[first.id, needed]])).map(({ tasks }) => tasks[0]?.why),
+  ).toEqual(['no host has /srv/web/a or /srv/web/b', 'no host has /srv/chat/a or /srv/chat/b']);
+});
+
 it('asks for no path that a service of the same deploy may create', () => {
   const services = [mounting('web', '/srv/certs/live', true), mounting('certbot', '/srv/certs', false)];
   const state = stateOf(hostOf(readyMesh(1), 1));

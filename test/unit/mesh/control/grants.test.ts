@@ -125,7 +125,7 @@ it('previews share a secret that they cannot set, and keep no grant once it is r
   const files = [content('mail_key', 'two')];
   expect(tried(deploying('pr-1', [spec('pr-1_web', KEY)], { files }))).toContain('may not');
   must(order('revoke', 'pr-*', 'secret', 'mail_key'));
-  expect(loadObject(state(), stackGrantsType, 'pr-*')).toEqual({ grants: [] });
+  expect(loadObject(state(), stackGrantsType, 'pr-*')).toEqual({ grants: [], revoked: ['secret mail_key'] });
   must({ command: 'scale', service: 'pr-1_web', replicas: 2 });
   expect(listGrants(state(), null)).toEqual([]);
 });
@@ -145,6 +145,68 @@ it("a restore grants what it brings back, and an admin's removal of the stack en
   expect(tried(shop(web(KEY)))).toBe('');
   must(REMOVAL);
   expect(listGrants(state(), null)).toEqual([]);
+});
+
+const RESTORE = deploying('shop', [web(KEY, DOMAIN)], { exact: true });
+const REVOCATION = order('revoke', 'shop', 'secret', 'mail_key');
+
+it.each<[string, Command[]]>([
+  ['the stack', [REVOCATION]],
+  ['a stack that was removed since', [REVOCATION, REMOVAL]],
+  [
+    'a pattern',
+    [REMOVAL, order('grant', 'sh*', 'secret', 'mail_key'), order('revoke', 'sh*', 'secret', 'mail_key')],
+  ],
+])('a restore brings back no grant that was revoked from %s, but an admin can', (_, steps) => {
+  const { must, tried } = scene(web(KEY, DOMAIN));
+  for (const step of [...steps, RESTORE]) must(step);
+  must(shop(web()), CI);
+  expect(tried(shop(web({}, DOMAIN)))).toBe('');
+  expect(tried(shop(web(KEY)))).toContain('the secret mail_key');
+  must(order('grant', 'shop', 'secret', 'mail_key'));
+  must(RESTORE);
+  must(shop(web()), CI);
+  expect(tried(shop(web(KEY)))).toBe('');
+});
+
+it('a restore gives a present stack nothing back that was revoked, until it is granted again', () => {
+  const { must, tell } = scene(web(KEY, DOMAIN));
+  must(shop(web()));
+  must(RESTORE);
+  must(REVOCATION);
+  must(shop(web()), CI);
+  expect(tell(RESTORE)).toContain('`shoal stack grant shop --secret mail_key`');
+  must(order('grant', 'shop', 'secret', 'mail_key'));
+  must(RESTORE);
+});
+
+it('a restore advises one command for all that was revoked, and no wider grant than it needs', () => {
+  const media = { Mounts: [{ Type: 'volume', Source: 'media', Target: '/media', ReadOnly: true }] };
+  const saved = web({ ...KEY, ...media });
+  const { must, tell } = scene();
+  must(shop(saved));
+  must(REVOCATION);
+  must(order('revoke', 'shop', 'volume', 'media'));
+  must(deploying('shop', [web()], { confirm: 'all' }));
+  expect(tell(deploying('shop', [saved], { exact: true }))).toContain('--volume media:ro --secret mail_key`');
+});
+
+it('a restore needs no grant for a domain that has gone to another stack', () => {
+  const { must } = scene(web(KEY, DOMAIN));
+  must(order('revoke', 'shop', 'domain', 'shop.test'));
+  must(shop(web(KEY)));
+  must(order('grant', 'bank', 'domain', 'shop.test'));
+  must(RESTORE);
+});
+
+it('a new mesh gets no grant that was revoked before the backup, although a service still uses it', () => {
+  const old = scene(web(KEY, DOMAIN));
+  old.must(REVOCATION);
+  const value = loadObject(old.state(), stackGrantsType, 'shop');
+  const { must, state } = scene();
+  must({ command: 'putObject', type: 'stack-grants', name: 'shop', value });
+  must(RESTORE);
+  expect(listGrants(state(), null).map(({ kind }) => kind)).toEqual(['domain']);
 });
 
 it("a deployer takes no name from another stack's deeper wildcard", () => {

@@ -11,6 +11,7 @@ import {
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
+import { enter } from '../../../../sim/machine/process.ts';
 import {
   command,
   deploy,
@@ -122,3 +123,36 @@ it('a volume that is gone is not filled while it has a standby copy', () => {
     /may not need to be restored: `shoal failover \w+` fails over/,
   );
 });
+
+const SHORTAGES = ['disk', 'memory', 'port', 'reservation'] as const;
+
+it.each(SHORTAGES.flatMap((lack) => [1, 2, 3].map((roomy) => [lack, roomy] as const)))(
+  'a restore avoids hosts without the %s for its tasks, unless one was named (h%i has it)',
+  (lack, roomy) => {
+    const mesh = readyMesh(3);
+    const short = mesh.hosts.filter((host) => host !== hostOf(mesh, roomy));
+    function demanding(spec: ServiceSpec): ServiceSpec {
+      const MemoryBytes = Math.floor(0.6 * short[0]!.engine.info.memoryBytes);
+      const Ports = [{ Protocol: 'tcp', TargetPort: 80, PublishedPort: 80, PublishMode: 'host' } as const];
+      if (lack === 'reservation') spec.TaskTemplate.Resources = { Reservations: { MemoryBytes } };
+      return lack === 'port' ? { ...spec, EndpointSpec: { Ports } } : spec;
+    }
+    deploy(mesh, hostOf(mesh, 1), demanding(writer('other', [], [`node.hostname!=h${roomy}`], 2)));
+    const reading = {
+      cpuMille: 0,
+      memoryMille: lack === 'memory' ? 990 : 0,
+      disks: lack === 'disk' ? [{ usedBytes: 89e9, freeBytes: 11e9 }] : [],
+    };
+    for (let round = 0; round < 6; round++) {
+      for (const { agent } of short)
+        enter(agent!.process, () => agent!.loop.post({ kind: 'load', ...reading }));
+      runFor(mesh, 5_000);
+    }
+    const specs = [demanding(writer('db', ['data'])), writer('web', ['files'])];
+    specs[0]!.TaskTemplate.ContainerSpec['Secrets'] = [
+      { SecretName: 'pw', SecretID: 'notyetrestored', File: { Name: 'pw' } },
+    ];
+    expect(planned(mesh, specs, { data: 'old', files: 'old' })).toEqual([`fill h${roomy}`, `fill h${roomy}`]);
+    expect(planned(mesh, specs, { data: short[0]!.name })).toEqual([`fill ${short[0]!.name}`]);
+  },
+);

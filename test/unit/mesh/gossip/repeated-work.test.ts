@@ -1,7 +1,8 @@
-/** Hosts do not repeat work that others have done, or that one later step does for all (rules R22, C16). */
+/** Hosts do not repeat work that others have done, or that one step does for all (rules R22, C16, C24). */
 import { expect, it } from 'vitest';
 import { emptyCandidate, singleTaskRequest } from '../../../../protocol/auction/candidates/candidates.ts';
 import { dependsOnOtherTasks, filterRefusal } from '../../../../protocol/auction/filters/index.ts';
+import { fateOf } from '../../../../protocol/control/deploys/fate.ts';
 import { applyRows } from '../../../../protocol/gossip/apply.ts';
 import { countFloodedRows } from '../../../../protocol/gossip/burst.ts';
 import { publishHost } from '../../../../protocol/membership/verdict/self.ts';
@@ -67,4 +68,35 @@ it("no filter reads a host's other tasks for a task that is said not to depend o
     const task = { ...item, ...need };
     expect(dependsOnOtherTasks(task), JSON.stringify(need)).toBe(filterRefusal(full, task) !== null);
   }
+});
+
+it('the judge counts each task once, however many slots are still empty', () => {
+  const mesh = readyMesh(2);
+  const TaskTemplate = { ContainerSpec: { Image: 'web:1' }, Placement: { MaxReplicas: 5 } };
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 40, { TaskTemplate, EndpointSpec: {} }));
+  runFor(mesh, 3_000);
+  const state = stateOf(hostOf(mesh, 1));
+  const service = state.services.values().next().value!;
+  const part = { service, release: service.releases.at(-1)! };
+  state.effort.countedTasks = 0;
+  fateOf(state, part, [part]);
+  expect(state.effort.countedTasks).toBeGreaterThan(0);
+  // The report on the deploy's progress reads the tasks too.
+  expect(state.effort.countedTasks).toBeLessThanOrEqual(3 * 10);
+});
+
+it('a look at a deploy that fell into a pause is made up for, without an evaluation of the service', () => {
+  const mesh = readyMesh(2);
+  const longWatch = { UpdateConfig: { Monitor: 60e9 }, EndpointSpec: {} };
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 4, longWatch));
+  runFor(mesh, 3_000);
+  const { order, effort, now } = stateOf(hostOf(mesh, 2));
+  const pauseEnd = now + 2_500;
+  order.judging.nextAt = pauseEnd;
+  effort.viewedSlots = 0;
+  runFor(mesh, 1_500);
+  expect(order.judging.nextAt).toBe(pauseEnd);
+  runFor(mesh, pauseEnd - stateOf(hostOf(mesh, 2)).now + 1);
+  expect(order.judging.nextAt).toBeGreaterThan(pauseEnd);
+  expect(effort.viewedSlots).toBe(0);
 });

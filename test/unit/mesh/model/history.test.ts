@@ -228,3 +228,20 @@ it('the details of versions have their differences, and how a rollback replaces 
   expect(JSON.stringify([now, former])).not.toMatch(/"(one|two)"/);
   expect(JSON.stringify(detailsFor('read'))).not.toMatch(/info|debug/);
 });
+
+it('after rollbacks, each version has the changes against the one that ran before it', () => {
+  const mesh = readyMesh(1);
+  for (const tag of [1, 2, 3]) {
+    deploy(mesh, hostOf(mesh, 1), web(`web:${tag}`));
+    atRest(mesh, 30_000);
+  }
+  for (const to of [1, 2]) {
+    order(mesh, 1, rollback(to));
+    atRest(mesh, 30_000);
+  }
+  const ranBefore = [undefined, undefined, 'web:1', 'web:2', 'web:3', 'web:1'];
+  const history = detailedHistory(stateOf(hostOf(mesh, 1)), serviceOn(mesh), 'admin');
+  expect(history[0]).toMatchObject({ number: 5, returnsTo: 2 });
+  for (const { number, image, details } of history.filter((one) => one.number > 1))
+    expect(details?.differences).toMatchObject([{ key: 'image', before: ranBefore[number], after: image }]);
+});

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
+import { dryRunCommand } from '../../../../protocol/control/commands/change-plan.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { refuseStackRemoval } from '../../../../protocol/control/commands/services/remove.ts';
@@ -85,15 +86,18 @@ it('a stack that expires leaves its private path closed', () => {
 });
 
 it('revoking the grant of a dropped private path opens it only to a service that is declared public', () => {
-  const { tell, plan } = privatePathOfOpenSite();
-  const revoke = () =>
-    tell({ command: 'revoke', stack: 'shop', grants: [{ kind: 'domain', name: 'a.test/admin' }] });
+  const { tell, plan, state } = privatePathOfOpenSite();
+  const grants = [{ kind: 'domain' as const, name: 'a.test/admin' }];
+  const revoke = () => tell({ command: 'revoke', stack: 'shop', grants });
   tell(deploying('shop', [spec('shop_db')], { prune: true }), CI);
   expect(revoke()).toContain('www_web would answer it for everybody');
   expect(plan().sites[0]?.routes).toHaveLength(2);
   tell(
     deploying('www', [spec('www_web', {}, { Labels: { 'shoal.host': 'a.test', 'shoal.access': 'public' } })]),
   );
+  expect(dryRunCommand(state(), { command: 'revoke', stack: 'shop', grants })).toMatchObject({
+    results: [{ text: 'without the grant, www_web answers a.test/admin for everybody' }],
+  });
   expect(revoke()).toBe('');
 });
 

@@ -25,11 +25,11 @@ const file = (ports = '"81:80"', more = ON_H2, name = 'db'): ServiceSpec[] =>
 const unsaid = (services = file()) =>
   services.map((spec) => withSpecLabels(spec, { 'shoal.ingress-ports': undefined }));
 
-function scene(first: ServiceSpec[]) {
+function scene(first: ServiceSpec[], facts = {}) {
   const world = usersMesh(2, { range: parseAddressRange('10.208.0.0/21')! });
   const { mesh, tell, held } = world;
   const deploy = (services: ServiceSpec[], more = {}) => tell(deploying('st', services, more));
-  expect(deploy(first)).toBe('');
+  expect(deploy(first, facts)).toBe('');
   runFor(mesh, 30_000);
   function openOn(port = 81, ms = 30_000): string[] {
     runFor(mesh, ms);
@@ -39,9 +39,9 @@ function scene(first: ServiceSpec[]) {
       )
       .map(({ name }) => name);
   }
-  function editByDocker([spec]: ServiceSpec[]): string {
+  function editByDocker([spec]: ServiceSpec[], more: object = { project: {} }): string {
     const { id, version } = held('st_db')!;
-    return tell(deploying(null, [spec!], { edit: { id, version, isRollback: false }, project: {} }));
+    return tell(deploying(null, [spec!], { edit: { id, version, isRollback: false }, ...more }));
   }
   return { ...world, deploy, openOn, editByDocker };
 }
@@ -97,6 +97,41 @@ it("neither the command of 0.8 nor Docker's client widens it, but a new port of 
   expect([deploy(unsaid()), openOn()]).toEqual(['', CONFINED]);
   expect(editByDocker(unsaid(file('"81:80", "82:80"')))).toBe('');
   expect([openOn(81), openOn(82)]).toEqual([CONFINED, EVERYWHERE]);
+});
+
+const BY_TODAYS_COMMAND = { project: { variables: {} } };
+/** The agent confirms an update of one service, and `docker stack deploy` cannot confirm. */
+const SERVICE_UPDATE = { confirm: 'all' };
+
+it.each([
+  ['`shoal deploy`', file('"81:80"', ''), BY_TODAYS_COMMAND, CONFINED],
+  ['a file with `mode: ingress`', file(INGRESS, ''), BY_TODAYS_COMMAND, EVERYWHERE],
+  ['the command of 0.8', file('"81:80"', ''), {}, EVERYWHERE],
+  ["Docker's client", file('"81:80"', ''), { stack: null, edit: 'new' }, EVERYWHERE],
+])("a constraint that Docker's client adds to a service of %s", (_, first, facts, open) => {
+  const { editByDocker, openOn } = scene(first, facts);
+  expect(editByDocker(unsaid(file('"81:80", "82:80"', '')), SERVICE_UPDATE)).toBe('');
+  expect(openOn()).toEqual(EVERYWHERE);
+  expect(editByDocker(unsaid(file('"81:80", "82:80"')), SERVICE_UPDATE)).toBe('');
+  expect([openOn(81), openOn(82)]).toEqual([open, EVERYWHERE]);
+});
+
+it('`mode: ingress` without constraints changes no service that 0.8 has stored', () => {
+  const same = file(`${INGRESS}, "82:80"`, '');
+  const { deploy, held, editByDocker, openOn } = scene(unsaid(same));
+  const before = held('st_db')!.spec;
+  expect(deploy(same, BY_TODAYS_COMMAND)).toBe('');
+  expect(held('st_db')!.spec).toEqual(before);
+  expect(editByDocker(unsaid(file('"81:80", "82:80"')), SERVICE_UPDATE)).toBe('');
+  expect([openOn(81), openOn(82)]).toEqual([EVERYWHERE, CONFINED]);
+});
+
+it('`docker stack deploy` closes no port of `shoal deploy` unasked', () => {
+  const { editByDocker, openOn } = scene(file('"81:80"', ''), BY_TODAYS_COMMAND);
+  expect([editByDocker(unsaid()), openOn()]).toEqual([
+    expect.stringContaining('would close on h1'),
+    EVERYWHERE,
+  ]);
 });
 
 it('a port that a deploy drops opens nowhere else while it is kept', () => {

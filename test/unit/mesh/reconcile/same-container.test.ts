@@ -201,6 +201,25 @@ describe('a task keeps its container', () => {
     expect([startsOn(host, first), nameOn(host), leftBehind(host)]).toEqual(['old new old', first, []]);
   });
 
+  it('if it always waits for a while before it listens', () => {
+    const { mesh, host, first } = serving({ listens: { ports: [80], afterMs: 40_000 } });
+    powerCut(mesh, host, 0);
+    runWithCpu(mesh, host, 1, 200_000);
+    expect(startsOn(host, first)).toBe('old');
+  });
+
+  it.each([30_000, 45_000, 70_000])('if it waits idly through an outage of %i ms', (outageMs) => {
+    const model: Partial<ImageModel> = { ...LISTENS };
+    const { mesh, host, first } = serving(model);
+    const endsAt = mesh.world.now + outageMs;
+    Object.defineProperty(model, 'listens', {
+      get: () => ({ ports: [80], afterMs: Math.max(100, endsAt - mesh.world.now) }),
+    });
+    crash(mesh, host, 0);
+    runWithCpu(mesh, host, 1, 200_000);
+    expect([nameOn(host), leftBehind(host)]).toEqual([first, []]);
+  });
+
   it('if it is killed again and again', () => {
     const { mesh, host, first } = serving({});
     for (const pauseMs of [2_000, 3_000, 5_000, 9_000, 20_000]) crash(mesh, host, pauseMs);

@@ -129,6 +129,8 @@ it('the problem ends after ten good minutes', () => {
   shop.deploy({ answer: (request, { seconds }) => (request === ORDER && seconds < 90 ? 500 : 200) });
   shop.visit(600);
   expect(shop.status.troubles).toMatchObject([{ kind: 'path-fails' }]);
+  // The requests succeed by now, so the problem must say when they failed.
+  expect(shop.status.troubles[0]?.cause).toMatch(/^at \d\d:\d\d UTC, /);
   shop.visit(120);
   expect(shop.status.troubles).toEqual([]);
 });

@@ -1,6 +1,7 @@
 /** Which releases stay when their deploy fails, and which go back (rule C92). */
 
 import { describe, expect, it } from 'vitest';
+import { isStateful } from '../../../../protocol/auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { isOpen } from '../../../../protocol/model/services/releases/record.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
@@ -8,6 +9,7 @@ import { die, running } from '../../../../sim/engine/engine.ts';
 import type { ImageModel } from '../../../../sim/engine/model.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
 import { command, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { fill } from '../auction/volumes/written.ts';
 import { releaseMesh } from '../releases.ts';
 import { begin, containersOf, deployFile, MIGRATED, order, reboot, service, servicesIn } from './stack.ts';
 
@@ -18,6 +20,8 @@ function started(services: ServiceSpec[], broken = new Set<string>()): Mesh {
   function image(name: string): Partial<ImageModel> {
     if (name.startsWith('migrate')) return { exitMs: 2_000, exitCode: 0 };
     if (name.includes(':late')) return { exitMs: 8_000, exitCode: 1 };
+    if (name.includes(':store')) return { volumes: ['/store'] };
+    if (name.includes(':cache')) return { volumes: ['/var/cache/app'] };
     if (name.includes(':slow')) return { healthyMs: 400_000 };
     return name.includes(':bad') || broken.has(name) ? CRASH : {};
   }
@@ -199,6 +203,39 @@ describe('a new image on data', () => {
     const mesh = started([db('1'), service('web:1')]);
     expect(ship(mesh, [db('2'), service('web:bad')])).toBe(false);
     expect([runs(mesh, 'db'), runs(mesh, 'web')]).toEqual([['db:2'], ['web:1']]);
+  });
+
+  it.each([{}, { Mode: { Global: {} } }])('in a volume that the image declares stays too (%j)', (more) => {
+    const file = (tag: string, web = tag) => [app('db', `app:store${tag}`, more), app('web', `app:${web}`)];
+    const mesh = started(file('1'));
+    fill(mesh);
+    const held = servicesIn(mesh).find(({ name }) => name === 's_db')!;
+    expect.soft(isStateful(stateOf(mesh.hosts[0]!), held)).toBe(true);
+    expect(ship(mesh, file('2', 'late'))).toBe(false);
+    expect([wanted(mesh, 'db'), wanted(mesh, 'web')]).toEqual(['app:store2', 'app:1']);
+  });
+
+  it.each([
+    ['store', 'nothing'],
+    ['cache', 'files'],
+  ] as const)('does not hold a global service whose %s has %s', (tag, holds) => {
+    const file = (n: string, web = n) => [
+      app('logs', `logs:${tag}${n}`, { Mode: { Global: {} } }),
+      app('web', `logs:${web}`),
+    ];
+    const mesh = started(file('1'));
+    fill(mesh, { holds });
+    for (const { engine } of mesh.hosts) {
+      const add = engine.containers.set.bind(engine.containers);
+      engine.containers.set = (name, container) => {
+        for (const one of container.seen.unnamed ?? []) Object.assign(one, { holds });
+        return add(name, container);
+      };
+    }
+    const held = servicesIn(mesh).find(({ name }) => name === 's_logs')!;
+    expect(isStateful(stateOf(mesh.hosts[0]!), held)).toBe(false);
+    expect(ship(mesh, file('2', 'late'))).toBe(false);
+    expect(runs(mesh, 'logs')).toEqual([`logs:${tag}1`, `logs:${tag}1`]);
   });
 
   const ACCIDENTS = [0, 2, 5, 10, 20, 50, 100, 200, 500].flatMap(

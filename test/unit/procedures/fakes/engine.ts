@@ -37,6 +37,8 @@ export interface Container {
   seen: ObservedContainer;
   labels: Record<string, string>;
   volumes: string[];
+  /** what its program has written outside volumes */
+  ownFiles: number[];
   /** an agent has listed it as paused or stopped for a copy */
   held?: FreezeMethod | undefined;
   isFenced?: boolean;
@@ -69,7 +71,7 @@ let ids = 0;
 
 export function addContainer(
   dockerd: Dockerd,
-  plan: Pick<ContainerPlan, 'name' | 'claim' | 'labels' | 'volumes' | 'files' | 'attach'>,
+  plan: Pick<ContainerPlan, 'name' | 'claim' | 'labels' | 'volumes' | 'files' | 'attach' | 'isKept'>,
 ) {
   const { name, claim, labels, volumes = [] } = plan;
   for (const { name: volume, mayCreate } of volumes)
@@ -93,7 +95,8 @@ export function addContainer(
   for (const { volume } of anonymous) mkdirSync(folderOf(dockerd, volume), { recursive: true });
   if (anonymous.length > 0) seen.unnamed = anonymous;
   const mounted = [...volumes.map((one) => one.name), ...anonymous.map(({ volume }) => volume)];
-  const container = { seen, labels, volumes: [...new Set(mounted)] };
+  const ownFiles = (plan.isKept && dockerd.containers.get(name)?.ownFiles) || [];
+  const container = { seen, labels, volumes: [...new Set(mounted)], ownFiles };
   dockerd.containers.set(name, container);
   dockerd.onStart(container);
   return container;
@@ -173,7 +176,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
   );
   dockerd.report = observe;
 
-  async function freezeVolume(volume: string, means: FreezeMethod = 'pause') {
+  async function freezeVolume(volume: string, means: FreezeMethod = 'pause', isForMove = false) {
     const hold = (): Container[] => {
       if (frozen.has(volume)) throw new VolumeAlreadyFrozen(volume);
       frozen.add(volume);
@@ -183,6 +186,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
         if (means === 'pause') continue;
         endContainer(user);
         user.seen.isHalted = true;
+        if (isForMove) user.seen.isHaltedForMove = true;
       }
       return users;
     };

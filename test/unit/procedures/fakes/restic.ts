@@ -16,6 +16,8 @@ export interface Saved {
 export type Repository = {
   snapshots: Saved[] | null;
   isReadOnly?: boolean;
+  /** the exclusive lock of a restic that was killed */
+  hasStaleLock?: boolean;
   forgotten?: number;
   /** the store refuses to delete, and `forget` ends with this code */
   refusedDeleteCode?: number;
@@ -41,6 +43,8 @@ export function* restic(
   const [stdinName] = flags('stdin-filename');
   const path = stdinName ?? args.at(-1) ?? '';
   if (repository.isReadOnly && !args.includes('--no-lock')) return [1, ''];
+  if (args[0] === 'unlock') repository.hasStaleLock = false;
+  if (repository.hasStaleLock && !args.includes('--no-lock')) return [11, ''];
   if (args[0] === 'init') repository.snapshots = [];
   const { snapshots } = repository;
   if (!snapshots) return [10, ''];

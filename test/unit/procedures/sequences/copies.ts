@@ -1,15 +1,16 @@
 /**
  * The law of copies:
  * 1. Every acknowledged write stays on some disk until a command deletes it.
- * 2. If the data in use lacks a task's write, a person chose that, or an alert names it.
+ * 2. If the data of any replica lacks a task's write, a person chose that, or an alert names it.
  * 3. Hosts that hear each other never write one volume at once.
+ * 4. A crash, a reboot and a move that does not happen leave a task its files outside volumes.
  */
 import { isoText } from '../../../../protocol/base/time.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
 import { ask, type Order } from '../ask.ts';
 import { type Bed, type Machine, play } from '../mesh.ts';
-import { hears, type Ledger, type Write, writesOn, writesOnDisks, writingHosts } from './ledger.ts';
+import { hears, type Ledger, type Write, writesOn, writesOnDisks, writingTasks } from './ledger.ts';
 import { wallOf } from './oracle.ts';
 import { ordersOf, type Span, spansIn } from './reading.ts';
 import type { Protection } from './week.ts';
@@ -26,6 +27,7 @@ export interface Scene {
   /** a volume, or a folder of the project */
   volume: string;
   isAnonymous: boolean;
+  replicas: number;
   protection: Protection;
   hasReader: boolean;
   hasBackup: boolean;
@@ -99,21 +101,34 @@ function faultOf(law: string, writes: Write[]): string[] {
 async function faultsOfDataInUse(scene: Scene): Promise<string[]> {
   const { bed, ledger, givenUp, announced } = scene;
   if (scene.cutOff) return [];
-  if (!(await play(bed, LIMIT_MS, () => writingHosts(bed).length === 1)))
-    return [`all hosts are well, and ${writingHosts(bed).length} tasks run`];
-  const home = writingHosts(bed)[0]!;
-  announced.push(...spansIn(problemsOn(home), 0, 0));
-  const inUse = writesOn(home, scene.volume);
+  if (!(await play(bed, LIMIT_MS, () => writingTasks(bed).length === scene.replicas)))
+    return [`all hosts are well, and ${writingTasks(bed).length} tasks run`];
+  const tasks = writingTasks(bed);
+  announced.push(...spansIn(problemsOn(tasks[0]!.machine), 0, 0));
+  const inUse = tasks
+    .map(({ machine, container }) => writesOn(machine, container.volumes[0]!))
+    .reduce((ofAll, ofOne) => ofAll.intersection(ofOne));
   const isAnnounced = ({ at }: Write): boolean => announced.some(([from, to]) => from <= at && at <= to);
   const missing = ledger.writes.filter(({ number, isOfTask }) => isOfTask && !inUse.has(number));
   const silent = missing.filter((write) => !givenUp.has(write.number) && !isAnnounced(write));
   return faultOf('2, missing unannounced', silent);
 }
 
-export async function faultsOf(scene: Scene): Promise<string[]> {
+export const ownFilesOf = ({ bed }: Scene): Set<number> =>
+  new Set(writingTasks(bed).flatMap(({ container }) => container.ownFiles));
+
+/** `ownFiles`: those that the containers must still have. */
+export async function faultsOf(scene: Scene, ownFiles: Set<number>): Promise<string[]> {
   const { bed, ledger, deleted } = scene;
   const ofDataInUse = await faultsOfDataInUse(scene);
   const stored = writesOnDisks(bed);
   const lost = ledger.writes.filter(({ number }) => !stored.has(number) && !deleted.has(number));
-  return [...faultOf('1, on no disk', lost), ...ofDataInUse, ...faultOf('3, two writers', ledger.doubled)];
+  const gone = ownFiles.difference(ownFilesOf(scene));
+  const ofContainers = ledger.writes.filter(({ number }) => gone.has(number));
+  return [
+    ...faultOf('1, on no disk', lost),
+    ...ofDataInUse,
+    ...faultOf('3, two writers', ledger.doubled),
+    ...faultOf('4, gone from the container', ofContainers),
+  ];
 }

@@ -2,20 +2,24 @@
 import { existsSync, statSync, utimesSync } from 'node:fs';
 import { replaceableMarkPath } from '../../../../agent/drivers/engine/replace-folder.ts';
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
+import { boot } from '../../../../sim/machine/host.ts';
 import { heal, split } from '../../../../sim/mesh/mesh.ts';
-import type { Order } from '../ask.ts';
+import { ask, type Order } from '../ask.ts';
 import { service } from '../crm.ts';
-import { folderOf } from '../fakes/engine.ts';
-import { type Machine, play } from '../mesh.ts';
+import { endContainer, folderOf } from '../fakes/engine.ts';
+import { enter } from '../fakes/life.ts';
+import { type Machine, play, pullPlug } from '../mesh.ts';
 import { choose, give, hostsOf, remove, type Scene, STOP_MS, settle, type } from './copies.ts';
-import { HEALING_MS, hears, READER, writesOn, writingHosts } from './ledger.ts';
+import { HEALING_MS, hears, READER, writesOn, writingHosts, writingTasks } from './ledger.ts';
 import { wallOf } from './oracle.ts';
+import { ordersOf } from './reading.ts';
 import { RELEASES, stackOf } from './week.ts';
 
 interface Step {
   /** how often the step is drawn now; 0: it makes no sense */
   weight(scene: Scene): number;
   take(scene: Scene): Promise<unknown>;
+  keepsContainers?: boolean;
 }
 
 const WRITER = 'shop_app';
@@ -50,7 +54,7 @@ async function moveOntoOutsider(scene: Scene): Promise<void> {
   const ignore = (): void => undefined;
   bed.onStep = (machine, name) => {
     if (machine !== target || !name.startsWith('copy half')) return;
-    ledger.write(target, false);
+    ledger.write(target);
     bed.onStep = ignore;
   };
   await move(scene, target);
@@ -71,6 +75,7 @@ export async function deploy(scene: Scene, asker: Machine): Promise<void> {
   const image = scene.pick(RELEASES);
   const checkout = isBindPath(volume) ? { [volume]: './data' } : {};
   const body = { ...stackOf(image, protection, [volume]), checkout };
+  body.services[0]!.Mode = { Replicated: { Replicas: scene.replicas } };
   if (scene.isAnonymous)
     body.services[0]!.TaskTemplate.ContainerSpec['Mounts'] = [{ Type: 'volume', Target: '/store' }];
   if (hasReader) {
@@ -177,14 +182,14 @@ const removeAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step =
   },
 });
 
-export const COPY_STEPS = {
+const DATA_STEPS = {
   move: moveAmong(4, idleHosts),
   moveBack: moveAmong(4, unusedCopies),
   moveOntoOutsider: { weight: moveAmong(1, unusedCopies).weight, take: moveOntoOutsider },
   outsider: {
     weight: (scene) => (unusedCopies(scene).length > 0 ? 2 : 0),
     async take(scene) {
-      const { host } = scene.ledger.write(scene.pick(unusedCopies(scene)), false);
+      const { host } = scene.ledger.write(scene.pick(unusedCopies(scene)));
       scene.diary.push(`  ${host}`);
     },
   },
@@ -241,7 +246,55 @@ export const COPY_STEPS = {
   },
 } satisfies Record<string, Step>;
 
-export type CopyStep = keyof typeof COPY_STEPS;
+async function crash(scene: Scene): Promise<void> {
+  const { machine, container } = scene.pick(writingTasks(scene.bed));
+  endContainer(container);
+  container.seen.exitCode = 137;
+  enter(machine.life, () => machine.docker.report?.(container.seen.name));
+  await settle(scene);
+}
 
-export const drawCopyStep = (scene: Scene): CopyStep =>
-  scene.pick(Object.entries(COPY_STEPS).flatMap(([name, { weight }]) => Array(weight(scene)).fill(name)));
+async function reboot(scene: Scene): Promise<void> {
+  const machine = scene.pick(writingHosts(scene.bed));
+  pullPlug(scene.bed, machine);
+  boot(machine.host);
+  await settle(scene);
+}
+
+/** A person cancels a move as soon as it has stopped the tasks. */
+async function cancelMove(scene: Scene): Promise<void> {
+  const { bed, volume } = scene;
+  const line = `volume move ${volume} --to ${scene.pick(idleHosts(scene)).host.name}`;
+  const asked = ask(writingHosts(bed)[0]!, ordersOf(line).order);
+  bed.onStep = (_, name) => name.startsWith('stop the tasks') && asked.cancel?.();
+  await play(bed, 60_000, asked.end);
+  bed.onStep = () => undefined;
+  scene.diary.push(`  shoal ${line}: ${asked.end()} ${asked.said.join('; ')}`);
+  await settle(scene);
+}
+
+async function scale(scene: Scene): Promise<void> {
+  scene.replicas = scene.pick([1, 2, 3].filter((count) => count !== scene.replicas));
+  await give(scene, scene.pick(hostsOf(scene)), `scale to ${scene.replicas}`, scaleTo(scene.replicas));
+  await settle(scene);
+}
+
+/** What happens to the containers of a mesh that is not split. */
+const TASK_STEPS = {
+  crash: { weight: () => 2, take: crash, keepsContainers: true },
+  reboot: { weight: () => 2, take: reboot, keepsContainers: true },
+  cancelMove: { weight: () => 2, take: cancelMove, keepsContainers: true },
+  // Each replica has anonymous volumes of its own.
+  scale: { weight: ({ isAnonymous }) => (isAnonymous ? 0 : 4), take: scale },
+} satisfies Record<string, Step>;
+
+export type CopyStep = keyof typeof DATA_STEPS | keyof typeof TASK_STEPS;
+export const COPY_STEPS: Record<CopyStep, Step> = { ...DATA_STEPS, ...TASK_STEPS };
+
+const drawAmong = (scene: Scene, names: string[]): CopyStep =>
+  scene.pick(names.flatMap((name) => Array(COPY_STEPS[name as CopyStep].weight(scene)).fill(name)));
+
+export const drawCopyStep = (scene: Scene): CopyStep => drawAmong(scene, Object.keys(DATA_STEPS));
+
+export const drawTaskStep = (scene: Scene): CopyStep =>
+  drawAmong(scene, [...Object.keys(TASK_STEPS), 'move', 'use', 'deploy', 'backup', 'restore']);

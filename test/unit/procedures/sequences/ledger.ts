@@ -3,9 +3,10 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { slotService, splitClaimId } from '../../../../protocol/base/slot.ts';
 import { connects } from '../../../../sim/network/paths.ts';
 import { after } from '../../../../sim/world/world.ts';
-import { folderOf, runningOn } from '../fakes/engine.ts';
+import { type Container, folderOf } from '../fakes/engine.ts';
 import { writeDatedFiles } from '../fakes/file-times.ts';
 import { readFiles } from '../fakes/files.ts';
 import type { Bed, Machine } from '../mesh.ts';
@@ -28,10 +29,11 @@ export interface Write {
 
 export interface Ledger {
   writes: Write[];
-  /** the writes that a task made while another one wrote on the same host, or on a host that it hears */
+  /** the writes that a task made beside another one that it hears, unless both are replicas on one host */
   doubled: Write[];
   healedAt: number;
-  write(machine: Machine, isOfTask: boolean): Write;
+  /** without a container, an outsider writes */
+  write(machine: Machine, container?: Container): Write;
 }
 
 const numbersIn = (file: string): number[] =>
@@ -49,35 +51,48 @@ export function writesOnDisks({ machines }: Bed): Set<number> {
   return new Set(files.filter((file) => basename(file) === 'rows' && !SCRATCH.test(file)).flatMap(numbersIn));
 }
 
-export const writingHosts = (bed: Bed): Machine[] =>
-  writersOf(bed).flatMap(({ machine, container }) => (container.labels['run'] === READER ? [] : machine));
+export const writingTasks = (bed: Bed) =>
+  writersOf(bed).filter(({ container }) => container.labels['run'] !== READER);
+
+export const writingHosts = (bed: Bed): Machine[] => writingTasks(bed).map(({ machine }) => machine);
+
+const slotOf = ({ seen }: Container): string => splitClaimId(seen.claim).slot;
+
+function areReplicas(one: Container, other: Container): boolean {
+  const isOfOneService = slotService(slotOf(one)) === slotService(slotOf(other));
+  return isOfOneService && slotOf(one) !== slotOf(other);
+}
 
 export const hears = ({ mesh }: Bed, one: Machine, other: Machine): boolean =>
   connects(mesh.net.paths, one.host.id, other.host.id);
 
-/** A task writes to the anonymous volume that it has, even if that is another one than `volume`. */
+/** A task writes to its container, and to the volume that it has, even if that is not `volume`. */
 export function openLedger(bed: Bed, volume: () => string): Ledger {
   const ledger: Ledger = {
     writes: [],
     doubled: [],
     healedAt: 0,
-    write({ docker, host }, isOfTask) {
+    write({ docker, host }, container) {
+      const isOfTask = container !== undefined;
       const write = { number: ledger.writes.length, at: wallOf(bed), host: host.name, isOfTask };
       ledger.writes.push(write);
-      const [anonymous] = isOfTask ? runningOn(docker).flatMap(({ seen }) => seen.unnamed ?? []) : [];
-      const folder = folderOf(docker, anonymous?.volume ?? volume());
+      container?.ownFiles.push(write.number);
+      const folder = folderOf(docker, container?.volumes[0] ?? volume());
       const rows = `${readFiles(folder)['rows'] ?? ''}${write.number} `;
       writeDatedFiles(bed.mesh.world, folder, { rows });
       return write;
     },
   };
   function writeAll(): void {
-    const hosts = writingHosts(bed);
+    const tasks = writingTasks(bed);
     const isSettled = wallOf(bed) > ledger.healedAt + HEALING_MS;
-    for (const [at, machine] of hosts.entries()) {
-      const write = ledger.write(machine, true);
-      const isBeside = (other: Machine) => other === machine || (isSettled && hears(bed, machine, other));
-      if (hosts.slice(0, at).some(isBeside)) ledger.doubled.push(write);
+    for (const [at, { machine, container }] of tasks.entries()) {
+      const write = ledger.write(machine, container);
+      const isBeside = (other: (typeof tasks)[number]): boolean =>
+        other.machine === machine
+          ? !areReplicas(container, other.container)
+          : isSettled && hears(bed, machine, other.machine);
+      if (tasks.slice(0, at).some(isBeside)) ledger.doubled.push(write);
     }
   }
   function keepWriting(): void {

@@ -5,7 +5,7 @@ import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
 import { volumesMovedByDrain } from '../../../../../protocol/base/words/moves.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { beginOperation } from '../../connection/operation.ts';
-import { Button, Confirm, ConfirmPlanned, listed } from '../../parts/index.ts';
+import { Button, ConfirmPlanned, listed } from '../../parts/index.ts';
 import { isRunningOn, OperationNotice, useOperations } from '../../parts/operations.tsx';
 import { WhatIfResult } from '../map/whatif.tsx';
 import { BandwidthField, limitBody, limitFlags } from '../volumes/bandwidth.tsx';
@@ -70,7 +70,10 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
   const limit = withData ? chosen : 0;
   const volumes = volumesMovedByDrain(mesh.value!.volumes, id);
   return (
-    <Confirm
+    <ConfirmPlanned
+      route="POST /hosts/:host/drain/plan"
+      input={withData ? { params: { host: name } } : null}
+      hasOwnPlan={!withData}
       title={`Drain ${name}?`}
       verb="Drain"
       isDanger
@@ -105,7 +108,7 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
       )}
       {withData && <BandwidthField limit={limit} onChange={setChosen} />}
       {!withData && <WhatIfResult drain={[name]} />}
-    </Confirm>
+    </ConfirmPlanned>
   );
 }
 

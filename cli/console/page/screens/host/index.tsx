@@ -1,6 +1,5 @@
 /** One host: its facts, load, tasks and observers. */
 import './host.css';
-import { useState } from 'preact/hooks';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { MeshState, WithListKey } from '../../../../../protocol/base/contract/state.ts';
 import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
@@ -9,6 +8,7 @@ import { describeReachability } from '../../../../../protocol/base/words/sites.t
 import { strainText } from '../../../../../protocol/base/words/strain.ts';
 import { UsageCharts } from '../../charts/index.tsx';
 import { link, mesh } from '../../connection/index.ts';
+import { address, changeQuery } from '../../frame/links.ts';
 import {
   Age,
   byName,
@@ -244,7 +244,7 @@ function Hosts({ hosts }: { hosts: HostInfo[] }) {
 
 /** The log of a host's agent or proxy, which only admins may read. */
 function HostLog({ host }: { host: HostInfo }) {
-  const [source, setSource] = useState('');
+  const source = address.value.query.get('log') ?? '';
   const { isReadOnly, user } = link.value;
   if (isReadOnly || restrictedUser(user) || host.state === 'left') return null;
   const choice = (
@@ -255,7 +255,7 @@ function HostLog({ host }: { host: HostInfo }) {
         ['', 'Agent'],
         ['proxy', 'Proxy'],
       ]}
-      onChange={setSource}
+      onChange={(log) => changeQuery({ log })}
     />
   );
   return (

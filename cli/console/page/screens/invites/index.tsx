@@ -7,16 +7,14 @@ import { call } from '../../connection/index.ts';
 import {
   Button,
   type Column,
-  Confirm,
+  ConfirmPlanned,
   Empty,
   Failed,
   Loading,
   listed,
-  Notice,
   now,
   Page,
   Section,
-  Sentence,
   Table,
   useCall,
 } from '../../parts/index.ts';
@@ -33,15 +31,12 @@ const COLUMNS: Column<InviteInfo>[] = [
   { title: 'Hosts', isMinor: true, cell: ({ hosts }) => hosts.join(', ') },
 ];
 
+const inputOf = ({ id }: InviteInfo) => ({ body: { invites: [id] } });
+
 export function Screen() {
   const { data, error, reload } = useCall('GET /invites', {}, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<InviteInfo | null>(null);
-  const [notes, setNotes] = useState<string[]>([]);
-  const remove = async (id: string) => {
-    const answer = await call('POST /invites/remove', { body: { invites: [id] } });
-    setNotes(answer.data.notes ?? []);
-    reload();
-  };
+  const remove = (invite: InviteInfo) => call('POST /invites/remove', inputOf(invite)).then(reload);
   const button = (invite: InviteInfo) => (
     <Button changes aria-label={`Remove ${invite.id}`} onClick={() => setAsked(invite)}>
       Remove
@@ -49,11 +44,6 @@ export function Screen() {
   );
   return (
     <Page title="Invites">
-      {notes.map((note) => (
-        <Notice key={note} tone="warn">
-          <Sentence text={note} />
-        </Notice>
-      ))}
       <Section title="Active invites" note="the invites themselves are never shown">
         {error && <Failed error={error} retry={reload} />}
         {!error && !data && <Loading />}
@@ -68,12 +58,14 @@ export function Screen() {
         )}
       </Section>
       {asked && (
-        <Confirm
+        <ConfirmPlanned
+          route="POST /invites/remove/plan"
+          input={inputOf(asked)}
           title={`Remove the invite ${asked.id}?`}
           verb="Remove the invite"
           isDanger
           command={['shoal', 'invite', 'rm', asked.id]}
-          run={() => remove(asked.id)}
+          run={() => remove(asked)}
           onClose={() => setAsked(null)}
         >
           <p>
@@ -81,7 +73,7 @@ export function Screen() {
             {asked.hosts.length > 0 &&
               ` Hosts that have already joined stay in the mesh: ${listed(asked.hosts)}.`}
           </p>
-        </Confirm>
+        </ConfirmPlanned>
       )}
     </Page>
   );

@@ -2,7 +2,7 @@
  * Shows what the loss or the drain of hosts would do: as a panel of the map, and in the confirmation of a
  * drain.
  */
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import type {
   Outage,
   WhatIfCase,
@@ -11,6 +11,7 @@ import type {
 } from '../../../../../protocol/base/contract/whatif.ts';
 import { caseSummary, notesOf, scenarioText, WHATIF_HEADINGS } from '../../../../base/words/whatif-words.ts';
 import { mesh } from '../../connection/index.ts';
+import { address, changeQuery } from '../../frame/links.ts';
 import {
   Button,
   Command,
@@ -44,8 +45,9 @@ const TONES: Record<WhatIfTask['outcome'], Tone> = {
 const LOOK_EVERY_MS = 3_000;
 
 export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => void }) {
-  const [kind, setKind] = useState<keyof Question>('lose');
-  const [more, setMore] = useState<string[]>([]);
+  const { query } = address.value;
+  const kind = query.has('drain') ? 'drain' : 'lose';
+  const more = query.get('with')?.split(',') ?? [];
   const hosts = [host, ...more];
   const question = { [kind]: hosts };
   const others = (mesh.value?.hosts ?? [])
@@ -55,7 +57,9 @@ export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => vo
     )
     .map(({ name }) => name);
   const toggle = (name: string) =>
-    setMore(more.includes(name) ? more.filter((one) => one !== name) : [...more, name]);
+    changeQuery({
+      with: (more.includes(name) ? more.filter((one) => one !== name) : [...more, name]).join(),
+    });
   return (
     <Dialog
       title={`What if ${host.replace(/^site:/, 'site ')} were ${kind === 'lose' ? 'lost' : 'drained'}?`}
@@ -64,10 +68,10 @@ export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => vo
     >
       <div class="whatif-choices">
         <div class="row">
-          <Button aria-pressed={kind === 'lose'} onClick={() => setKind('lose')}>
+          <Button aria-pressed={kind === 'lose'} onClick={() => changeQuery({ drain: false })}>
             Lost
           </Button>
-          <Button aria-pressed={kind === 'drain'} onClick={() => setKind('drain')}>
+          <Button aria-pressed={kind === 'drain'} onClick={() => changeQuery({ drain: true })}>
             Drained
           </Button>
         </div>

@@ -11,6 +11,7 @@ import {
 import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { ADDRESS_HEALTH_WORDS } from '../../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../../connection/index.ts';
+import { address, changeQuery } from '../../frame/links.ts';
 import {
   Age,
   Button,
@@ -103,7 +104,7 @@ const COLUMNS: Column<Row>[] = [
 ];
 
 export function Domains({ domains }: { domains: KnownDomain[] }) {
-  const [checkedAt, setCheckedAt] = useState<number | null>(null);
+  const [checkedAt, setCheckedAt] = useState(() => (address.value.query.has('check') ? Date.now() : null));
   const check = useCall('GET /domains', checkedAt === null ? null : {}, [checkedAt, JSON.stringify(domains)]);
   const checked = new Map(check.data?.map((domain) => [domain.name, domain]));
   const rows = domains.flatMap((domain) =>
@@ -113,8 +114,12 @@ export function Domains({ domains }: { domains: KnownDomain[] }) {
   const notes = domainFaultLines(
     domains.map(({ name, notes: known = [] }) => ({ name, faults: checked.get(name)?.notes ?? known })),
   );
+  function checkNow(): void {
+    setCheckedAt(Date.now());
+    changeQuery({ check: true });
+  }
   const button = (
-    <Button disabled={check.isLoading} onClick={() => setCheckedAt(Date.now())}>
+    <Button disabled={check.isLoading} onClick={checkNow}>
       {check.isLoading ? 'Checking…' : 'Check proxies and DNS'}
     </Button>
   );

@@ -8,19 +8,26 @@ import { ChangeVariable } from '../../actions/variable.tsx';
 import { link } from '../../connection/index.ts';
 import { Button, Section } from '../../parts/index.ts';
 
-export function Environment({ service, variables }: { service: ServiceInfo; variables: readonly string[] }) {
-  const [isShown, setShown] = useState(false);
+interface Props {
+  service: ServiceInfo;
+  variables: readonly string[];
+  /** applies to the values of all settings, since a variable may have been put into any of them */
+  isShown: boolean;
+  setShown(isShown: boolean): void;
+}
+
+export function Environment({ service, variables, isShown, setShown }: Props) {
   const [chosen, choose] = useState<string | null>(null);
   const { isReadOnly, user } = link.value;
   const values = new Map(
     variables.map((variable) => {
       const [name = '', ...value] = variable.split('=');
-      return [name, isShown ? value.join('=') : REDACTED_TEXT];
+      return [name, isShown && !restrictedUser(user) ? value.join('=') : REDACTED_TEXT];
     }),
   );
   const actions = (
     <>
-      {!isReadOnly && !restrictedUser(user) && values.size > 0 && (
+      {!isReadOnly && (
         <Button onClick={() => setShown(!isShown)}>{isShown ? 'Hide values' : 'Show values'}</Button>
       )}
       <Button changes onClick={() => choose('')}>
@@ -29,10 +36,10 @@ export function Environment({ service, variables }: { service: ServiceInfo; vari
     </>
   );
   const note = restrictedUser(user)
-    ? 'Only an admin sees the values'
+    ? 'Only an admin sees the values of variables'
     : isReadOnly
       ? 'A read-only console shows no values'
-      : isShown && 'Values that look like passwords stay hidden';
+      : !isShown && 'The command and the labels are hidden too';
   return (
     <Section title="Environment" note={note} actions={actions}>
       {values.size === 0 ? (

@@ -13,10 +13,10 @@ import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import {
   Button,
+  changeQuery,
   Empty,
   links,
   Page,
-  replaceAddress,
   type ScreenProps,
   Section,
   ServiceStatus,
@@ -97,7 +97,7 @@ function Service({ service, tab: asked, query }: Omit<ScreenProps, 'name'> & { s
         <Rollback
           service={service}
           to={Number(query.get('to')) || undefined}
-          onClose={() => replaceAddress(links.service(name, tab))}
+          onClose={() => changeQuery({ rollback: false, to: null })}
         />
       )}
       {action && <ActionDialog action={action} service={service} onClose={() => setAction(null)} />}

@@ -1,5 +1,6 @@
-/** The specification of a service. The console's server has hidden the values that look like passwords. */
+/** The specification of a service. The console's server hides its values until the user asks for them. */
 
+import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
@@ -17,17 +18,19 @@ type Pair = [name: string, value: string];
 
 export function Settings({ service }: { service: ServiceInfo }) {
   const { id, version, wentBack, desired } = service;
-  const { data, error, reload } = useCall('GET /services/:service', { params: { service: id } }, [
-    version,
-    wentBack,
-  ]);
+  const [askedFor, askFor] = useState<string | null>(null);
+  const isAsked = askedFor === id;
+  const [params, changes] = [{ service: id }, [version, wentBack]];
+  const { data, error, reload } = useCall('GET /services/:service', { params }, changes);
+  const shown = useCall('GET /services/:service', isAsked ? { params, showsValues: true } : null, changes);
   const update = useVersions(service).data?.[0]?.details?.replacement;
   if (error) return <Failed error={error} retry={reload} />;
+  if (shown.error) return <Failed error={shown.error} retry={shown.reload} />;
   if (!data) return <Loading />;
   const user = restrictedUser(link.value.user);
   if (user && !isStackOfUser(user, service.stack))
     return <p class="muted">Only admins and the users of its stack see the settings of this service.</p>;
-  const { spec } = data;
+  const { spec } = shown.data ?? data;
   const { ContainerSpec: container, Resources, RestartPolicy, Placement } = spec.TaskTemplate;
   const runs = spec.Labels?.[RUN_POLICY_LABEL];
   const mayFinish = runs !== undefined || hasJobMode(service) || spec.Labels?.[DONE_ON_EXIT_LABEL] === 'true';
@@ -65,7 +68,12 @@ export function Settings({ service }: { service: ServiceInfo }) {
           />
         </Section>
       </div>
-      <Environment service={service} variables={container.Env ?? []} />
+      <Environment
+        service={service}
+        variables={container.Env ?? []}
+        isShown={shown.data !== undefined}
+        setShown={(isShown) => askFor(isShown ? id : null)}
+      />
       <Pairs title="Mounts" pairs={mountsOf(spec)} />
       <Pairs title="Labels" pairs={Object.entries(spec.Labels ?? {})} />
       <Pairs title="Container labels" pairs={Object.entries(container.Labels ?? {})} />

@@ -1,6 +1,6 @@
 /** The tasks of one service or of a stack. */
 
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
@@ -41,7 +41,7 @@ interface TasksProps {
 
 export function Tasks({ services, onRestart }: TasksProps) {
   const hasEnded = address.value.query.has('exited');
-  const [isWhole, setWhole] = useState(false);
+  const isWhole = address.value.query.has('all');
   const all = useTasks(services, hasEnded);
   const tasks = all.tasks.toSorted(byName);
   const isCut = !isWhole && tasks.length > FIRST_ROWS;
@@ -66,7 +66,7 @@ export function Tasks({ services, onRestart }: TasksProps) {
           empty={<NoTasks services={services} />}
         />
       )}
-      {isCut && <Button onClick={() => setWhole(true)}>Show all {tasks.length} tasks</Button>}
+      {isCut && <Button onClick={() => changeQuery({ all: true })}>Show all {tasks.length} tasks</Button>}
     </Section>
   );
 }

@@ -9,6 +9,7 @@ import { mesh } from '../../connection/index.ts';
 import {
   Button,
   byName,
+  changeQuery,
   count,
   Empty,
   links,
@@ -16,7 +17,6 @@ import {
   NoWrapWords,
   Page,
   Reason,
-  replaceAddress,
   type ScreenProps,
   Section,
   ServiceStatus,
@@ -86,7 +86,7 @@ function Stacks({ services }: { services: ServiceInfo[] }) {
 }
 
 function Stack({ name, tab, query, services }: ScreenProps & { services: ServiceInfo[] }) {
-  const setRollback = (rollback: boolean) => replaceAddress(links.stack(name, tab, { rollback }));
+  const setRollback = (rollback: boolean) => changeQuery({ rollback });
   const head = { title: name, kind: 'Stack', crumbs: [{ label: 'Stacks', href: links.stack('') }] };
   if (services.length === 0)
     return (

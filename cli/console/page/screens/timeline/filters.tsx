@@ -1,7 +1,7 @@
 /** The filters of the timeline, which its address holds. */
 import type { EventInfo } from '../../../../../protocol/base/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
-import { compareNames, links, replaceAddress } from '../../parts/index.ts';
+import { changeQuery, compareNames } from '../../parts/index.ts';
 import { Choice, SearchField } from '../streams/controls.tsx';
 import { PERIODS, periodMs } from '../streams/time.ts';
 import { markOf } from './layout.ts';
@@ -45,7 +45,7 @@ function optionsOf(all: string, names: (string | null)[]): [string, string][] {
 export function Filters({ filter, events }: { filter: EventFilter; events: readonly EventInfo[] }) {
   const field = (key: keyof EventFilter) => ({
     value: filter[key],
-    onChange: (value: string) => replaceAddress(links.timeline({ ...filter, [key]: value })),
+    onChange: (value: string) => changeQuery({ [key]: value }),
   });
   const { hosts = [], services = [] } = mesh.value ?? {};
   const hostNames = [...hosts.map(({ name }) => name), ...events.map(({ host }) => host)];

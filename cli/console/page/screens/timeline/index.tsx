@@ -59,7 +59,7 @@ export function Screen({ query }: ScreenProps) {
   const [held, setHeld] = useState<{ events: BufferedEvents['events']; atMs: number } | null>(null);
   const [picked, setPicked] = useState<Picked | null>(null);
   useEffect(() => setHeld(null), [filter.since]);
-  useEffect(() => setPicked(null), [query.toString()]);
+  useEffect(() => setPicked(null), [JSON.stringify(filter)]);
   const all = held?.events ?? read.events;
   const shown = useMemo(
     () => all.filter((event) => passesEventFilter(event, filter)),

@@ -2,6 +2,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { EventInfo } from '../../../../../protocol/base/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
+import { address, changeQuery } from '../../frame/links.ts';
 import { Button, links, Table } from '../../parts/index.ts';
 import { plainText } from '../logs/plain.ts';
 import { dayOf, isSameDay, timeOfDay } from '../streams/time.ts';
@@ -65,7 +66,7 @@ function What({ event }: { event: Folded }) {
 
 export function EventList({ events }: { events: readonly EventInfo[] }) {
   const [pages, setPages] = useState(1);
-  const [isWhole, setWhole] = useState(false);
+  const isWhole = address.value.query.has('repeats');
   const brief = useMemo(() => folded(events), [events]);
   const shown = isWhole ? events : brief;
   const rows = shown.slice(-PAGE * pages).reverse();
@@ -86,7 +87,7 @@ export function EventList({ events }: { events: readonly EventInfo[] }) {
         ]}
       />
       {brief.length < events.length && (
-        <Button onClick={() => setWhole(!isWhole)}>
+        <Button onClick={() => changeQuery({ repeats: !isWhole })}>
           {isWhole ? 'Collapse repeated events' : 'Show each repeat'}
         </Button>
       )}

@@ -6,15 +6,13 @@ import { call } from '../../connection/index.ts';
 import {
   Button,
   type Column,
-  Confirm,
+  ConfirmPlanned,
   Empty,
   Failed,
   Loading,
   listed,
-  Notice,
   now,
   Section,
-  Sentence,
   Table,
   useCall,
 } from '../../parts/index.ts';
@@ -32,15 +30,12 @@ const EXAMPLE = grantArgs('grant', 'shop', [{ kind: 'secret', name: 'mail_key' }
 
 const titleOf = (grant: GrantInfo): string => `Revoke ${grantText(grant)} from ${grant.stack}`;
 
+const inputOf = ({ stack, kind, name }: GrantInfo) => ({ body: { stack, grants: [{ kind, name }] } });
+
 export function Grants() {
   const { data, error, reload } = useCall('GET /grants', { query: {} }, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<GrantInfo | null>(null);
-  const [notes, setNotes] = useState<string[]>([]);
-  const revoke = async ({ stack, kind, name }: GrantInfo) => {
-    const answer = await call('POST /grants/revoke', { body: { stack, grants: [{ kind, name }] } });
-    setNotes(answer.data.notes);
-    reload();
-  };
+  const revoke = (grant: GrantInfo) => call('POST /grants/revoke', inputOf(grant)).then(reload);
   const button = (grant: GrantInfo) => (
     <Button changes="admin" aria-label={titleOf(grant)} onClick={() => setAsked(grant)}>
       Revoke
@@ -48,11 +43,6 @@ export function Grants() {
   );
   return (
     <Section title="Grants" note="what the deployers of a stack may use">
-      {notes.map((note) => (
-        <Notice key={note} tone="warn">
-          <Sentence text={note} />
-        </Notice>
-      ))}
       {error && <Failed error={error} retry={reload} />}
       {!error && !data && <Loading />}
       {data && (
@@ -65,7 +55,9 @@ export function Grants() {
         />
       )}
       {asked && (
-        <Confirm
+        <ConfirmPlanned
+          route="POST /grants/revoke/plan"
+          input={inputOf(asked)}
           title={`${titleOf(asked)}?`}
           verb="Revoke the grant"
           isDanger
@@ -73,8 +65,8 @@ export function Grants() {
           run={() => revoke(asked)}
           onClose={() => setAsked(null)}
         >
-          <p>Services keep it until a deploy drops it. After that, only an admin can bring it back.</p>
-        </Confirm>
+          <p>Only an admin can grant it again.</p>
+        </ConfirmPlanned>
       )}
     </Section>
   );

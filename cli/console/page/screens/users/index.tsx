@@ -6,7 +6,7 @@ import { call, freshness } from '../../connection/index.ts';
 import {
   Button,
   type Column,
-  Confirm,
+  ConfirmPlanned,
   Empty,
   Failed,
   Loading,
@@ -83,7 +83,9 @@ export function Screen() {
       </Section>
       <Grants />
       {asked && (
-        <Confirm
+        <ConfirmPlanned
+          route="POST /users/:name/remove/plan"
+          input={{ params: { name: asked } }}
           title={`Remove the user ${asked}?`}
           verb="Remove the user"
           isDanger
@@ -91,8 +93,8 @@ export function Screen() {
           run={() => remove(asked)}
           onClose={() => setAsked(null)}
         >
-          <p>The user's open logs and shells are closed. Their services keep running.</p>
-        </Confirm>
+          <p>The user's open logs and shells are closed.</p>
+        </ConfirmPlanned>
       )}
     </Page>
   );

@@ -12,7 +12,7 @@ import {
   Age,
   Button,
   type Column,
-  Confirm,
+  ConfirmPlanned,
   links,
   now,
   Section,
@@ -116,24 +116,22 @@ export function Backups({ isShown }: { isShown: (backup: BackupInfo) => boolean 
   const { data = [] } = useCall('GET /backups', {}, [Math.floor(now.value / REFRESH_MS), asked]);
   const usesMesh = data.some((one) => isShown(one) && one.isOfMesh);
   const rows = data.filter((one) => isShown(one) || (usesMesh && one.kind === 'mesh'));
-  const isMeshAsked = rows.some(({ name, kind }) => name === asked && kind === 'mesh');
   if (rows.length === 0) return null;
   return (
     <Section title="Backups">
       <Table label="Backups" rows={rows} keyOf={({ name }) => name} columns={columnsOf(setAsked)} />
       {asked !== null && (
-        <Confirm
+        <ConfirmPlanned
+          route="POST /backups/:name/run/plan"
+          input={{ params: { name: asked } }}
           title={`Back up ${asked}`}
           verb="Make a backup"
           command={['shoal', 'backups', 'run', asked]}
           run={() => begin(asked)}
           onClose={() => setAsked(null)}
         >
-          {isMeshAsked && (
-            <p>This backs up every stack in the mesh's repository, and then the mesh's settings.</p>
-          )}
-          <p>The tasks that write the volumes pause for a moment. No old backup is deleted.</p>
-        </Confirm>
+          <p>A backup on request deletes no older one.</p>
+        </ConfirmPlanned>
       )}
     </Section>
   );

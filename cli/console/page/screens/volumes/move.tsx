@@ -2,20 +2,18 @@
 
 import { useState } from 'preact/hooks';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
-import { saveBeforeDeleteAdvice } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { beginOperation } from '../../connection/operation.ts';
-import { ConfirmPlanned, Field, listed, Notice, Sentence } from '../../parts/index.ts';
+import { ConfirmPlanned, Field, listed, Notice } from '../../parts/index.ts';
 import { BandwidthField, limitBody, limitFlags } from './bandwidth.tsx';
 
 export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }) {
-  const { name, host, hostId, usedBy, copies, isRemote } = volume;
+  const { name, host, hostId, usedBy } = volume;
   const hosts = (mesh.value?.hosts ?? []).filter(
     ({ id, state, availability }) => id !== hostId && state === 'alive' && availability === 'active',
   );
   const [to, setTo] = useState(hosts[0]?.name ?? '');
   const [limit, setLimit] = useState(0);
-  const other = copies.find((copy) => copy.host === to);
   const isReady = hosts.some((one) => one.name === to);
   return (
     <ConfirmPlanned
@@ -46,24 +44,8 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
       {hosts.length > 0 && <BandwidthField limit={limit} onChange={setLimit} />}
       {usedBy.length > 0 && (
         <p>
-          The files are copied while the tasks of {listed(usedBy)} run, together with their other volumes.
-          They stop only for the last changes.
+          The files are copied while the tasks of {listed(usedBy)} run. They stop only for the last changes.
         </p>
-      )}
-      {!isRemote && (
-        <p class="muted">
-          The files on {host} are not deleted. They stay as another copy, which no task uses.
-        </p>
-      )}
-      {!isRemote && other && (
-        <Notice tone="warn">
-          {to} has another copy of {name}.{' '}
-          {other.mayHaveOwnWrites ? (
-            <Sentence text={`It ${saveBeforeDeleteAdvice(name, to)}.`} />
-          ) : (
-            'The move replaces its files.'
-          )}
-        </Notice>
       )}
     </ConfirmPlanned>
   );

@@ -62,12 +62,24 @@ const describeRestore = ({ volume, host, at, notes }: RestoredVolume): string[] 
   ...notes,
 ];
 
-export const RestoreNotices = ({ volumes }: { volumes: readonly VolumeInfo[] }) => (
-  <>
-    {useOperations('restore')
-      .filter(({ about }) => volumes.some(({ name }) => name === about.name))
-      .map((one) => (
+/** Shows the restores of these volumes, and the recoveries of their stacks. */
+export function RestoreNotices({ volumes }: { volumes: readonly VolumeInfo[] }) {
+  const users = new Set(volumes.flatMap(({ services }) => services));
+  const stacks = (mesh.value?.services ?? []).flatMap(({ name, stack }) =>
+    users.has(name) ? (stack ?? name) : [],
+  );
+  const restores = useOperations('restore').filter(({ about }) =>
+    volumes.some(({ name }) => name === about.name),
+  );
+  const recoveries = useOperations('recovery').filter(({ about }) => stacks.includes(about.name));
+  return (
+    <>
+      {restores.map((one) => (
         <OperationNotice key={one.id} operation={one} describe={describeRestore} />
       ))}
-  </>
-);
+      {recoveries.map((one) => (
+        <OperationNotice key={one.id} operation={one} />
+      ))}
+    </>
+  );
+}

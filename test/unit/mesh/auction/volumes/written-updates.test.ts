@@ -10,7 +10,7 @@ import { inventory } from '../../../../../sim/engine/driver.ts';
 import { cutPower } from '../../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, stateOf } from '../../../../../sim/mesh/mesh.ts';
 import { readyMesh } from '../../scenario.ts';
-import { anonymousAt, fill, filled, storeWith, volumesInUse } from './written.ts';
+import { anonymousAt, fill, filled, ONLY_SEEDED, onlySeeded, storeWith, volumesInUse } from './written.ts';
 
 const store = (image: string, isData?: boolean) => storeWith([anonymousAt('/store', isData)], 1, image);
 const startingFirst = (spec: ServiceSpec): ServiceSpec => ({
@@ -18,7 +18,6 @@ const startingFirst = (spec: ServiceSpec): ServiceSpec => ({
   UpdateConfig: { Order: 'start-first' },
 });
 const SEEDED = { holds: 'files', isSeeded: true } as const;
-const ONLY_SEEDED = { holds: 'nothing', isSeeded: true, isKept: false } as const;
 const MOUNT = '{type: volume, target: /store, x-shoal: {data: true}}';
 
 function updated(mesh: Mesh, spec: ServiceSpec): string[] {
@@ -63,6 +62,17 @@ it('a failed image that took such a volume over is undone with it', () => {
   expect(updated(mesh, store('bad', true))).toEqual(volumes);
 });
 
+it('a rollback to another image is not refused, and the written volume is set aside', () => {
+  const { mesh, home, other } = filled(store('db:1'), ONLY_SEEDED);
+  const [written] = updated(mesh, store('db:2'));
+  fill(mesh, { ...SEEDED, isKept: true });
+  commandOk(mesh, home, { command: 'rollback', service: 'db' });
+  runFor(mesh, 40_000);
+  expect(volumesInUse(mesh).map((volume) => volume === written)).toEqual([false]);
+  expect(mesh.hosts.some(({ engine }) => engine.volumes.has(written!))).toBe(true);
+  expect(listVolumes(stateOf(other)).map(({ name }) => name)).toContain(written);
+});
+
 it('`up -V` asks for a new volume, so it is not refused', () => {
   const { mesh, home, volumes } = filled(store('db:1'), SEEDED);
   commandOk(mesh, home, { command: 'deploy', stack: null, services: [store('db:2')], renewAnonymous: true });
@@ -86,18 +96,7 @@ it('a written volume is not deleted with its container, even if it seems untouch
 });
 
 describe("a volume that seems to have only the image's files", () => {
-  /** The engine shows it that way from the container's start. */
-  function seeded(spec = store('db:1')) {
-    const mesh = readyMesh(3);
-    for (const { engine } of mesh.hosts) {
-      const add = engine.containers.set.bind(engine.containers);
-      engine.containers.set = (name, container) => {
-        for (const one of container.seen.unnamed ?? []) Object.assign(one, ONLY_SEEDED);
-        return add(name, container);
-      };
-    }
-    return filled(spec, ONLY_SEEDED, mesh);
-  }
+  const seeded = (spec = store('db:1')) => onlySeeded(spec);
 
   function withLevel(spec: ServiceSpec, level: number): ServiceSpec {
     spec.TaskTemplate.ContainerSpec.Env = [`LEVEL=${level}`];

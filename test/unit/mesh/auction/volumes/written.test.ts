@@ -19,7 +19,7 @@ import { AUTO, problemsAt } from '../../../standby/story.ts';
 import { dataAdviceAt } from '../../advice.ts';
 import { readyMesh } from '../../scenario.ts';
 import { shutDown } from '../../shutdown.ts';
-import { anonymousAt, fill, filled, runners, storeWith, volumesInUse } from './written.ts';
+import { anonymousAt, fill, filled, onlySeeded, runners, storeWith, volumesInUse } from './written.ts';
 
 const STORE = storeWith([anonymousAt('/store')]);
 const UNTOUCHED: Partial<AnonymousVolume> = { holds: 'nothing' };
@@ -58,6 +58,7 @@ describe('a task that has written to an anonymous volume', () => {
     runFor(mesh, 30_000);
     expect(volumesInUse(mesh)).toEqual(next);
     expect(allAnonymousVolumes(stateOf(other))[0]).toMatchObject({ volume: volumes[0], isFormer: true });
+    expect(problemsAt(other, 'lost-writes')).toEqual([]);
   });
 
   it.each([{ Type: 'tmpfs', Target: '/store' }, anonymousAt('/store', false)])(
@@ -91,6 +92,36 @@ describe('a task that has written to an anonymous volume', () => {
     const Placement = { Constraints: [`node.hostname!=${home.name}`] };
     const moved = { ...STORE, TaskTemplate: { ...STORE.TaskTemplate, Placement } };
     expect(() => deploy(mesh, other, moved)).toThrow('its constraints rule out that host');
+  });
+});
+
+describe('a first write that its host has not reported', () => {
+  const writeUnseen = ({ engine }: Host): void => {
+    for (const { unnamed = [] } of running(engine))
+      Object.assign(unnamed[0]!, { holds: 'files', isKept: true });
+  };
+
+  it.each([
+    ['an empty volume', () => filled(STORE, UNTOUCHED)],
+    ["a volume with its image's files", () => onlySeeded(STORE)],
+  ])('is kept and told of when the host returns, for %s', (_, begin) => {
+    const { mesh, home, other, volumes } = begin();
+    writeUnseen(home);
+    lose(mesh, home);
+    expect(runners(mesh)).toHaveLength(1);
+    boot(home);
+    runFor(mesh, 60_000);
+    expect(home.engine.volumes.has(volumes[0]!)).toBe(true);
+    const save = `shoal volume backup ${volumes[0]} --host ${home.name}`;
+    expect(JSON.stringify(problemsAt(other, 'lost-writes'))).toContain(save);
+  });
+
+  it('is no problem if there was none', () => {
+    const { mesh, home, other } = filled(STORE, UNTOUCHED);
+    lose(mesh, home);
+    boot(home);
+    runFor(mesh, 60_000);
+    expect(problemsAt(other, 'lost-writes')).toEqual([]);
   });
 });
 

@@ -39,3 +39,18 @@ export function filled(spec: ServiceSpec, facts?: Partial<AnonymousVolume>, mesh
   const home = runners(mesh)[0]!;
   return { mesh, home, other: mesh.hosts.find((host) => host !== home)!, volumes: volumesInUse(mesh) };
 }
+
+export const ONLY_SEEDED = { holds: 'nothing', isSeeded: true, isKept: false } as const;
+
+/** The engines show the volumes with only their image's files from each container's start. */
+export function onlySeeded(spec: ServiceSpec) {
+  const mesh = readyMesh(3);
+  for (const { engine } of mesh.hosts) {
+    const add = engine.containers.set.bind(engine.containers);
+    engine.containers.set = (name, container) => {
+      for (const one of container.seen.unnamed ?? []) Object.assign(one, ONLY_SEEDED);
+      return add(name, container);
+    };
+  }
+  return filled(spec, ONLY_SEEDED, mesh);
+}

@@ -8,8 +8,8 @@ import {
   storedAccessRule,
 } from '../../base/formats/access.ts';
 import { DOMAIN_ACCESS_LABEL, DOMAINS_LABEL, EFFECTIVE_ACCESS_LABEL } from '../../base/formats/labels.ts';
-import { routeLabelsFromCompose } from '../../model/services/routes.ts';
-import { withSpecLabels } from '../../model/services/write.ts';
+import { routeLabelsFromCompose } from './routes.ts';
+import { withSpecLabels } from './write.ts';
 
 /**
  * Sets the rule in force: that of the file, or else that of `shoal expose`. The rule and its routes leave the

@@ -3,8 +3,9 @@
  * variable into any value, so its place decides, and never how it looks (rule A5).
  */
 
-import * as labels from '../../base/formats/labels.ts';
-import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
+import * as labels from './labels.ts';
+import { REDACTED_TEXT } from './passwords.ts';
+import { IMAGE_LABEL, STACK_LABEL } from './spec.ts';
 
 const UPDATE = ['FailureAction', 'Order'];
 
@@ -68,3 +69,16 @@ export function replaceValues(settings: unknown, replace: Replace, path: readonl
     Object.entries(settings).map(([key, one]) => [key, replaceValues(one, replace, [...path, key])]),
   );
 }
+
+export const withoutVariableValue = (variable: unknown): string => String(variable).replace(/=.*/s, '=');
+
+export const isVariablePath = (path: readonly string[]): boolean =>
+  path.at(-1) === 'Env' && !path.includes('Labels');
+
+/** A replacer for `JSON.stringify` that hides the values in each specification of an answer. */
+export const hideSpecValues = (key: string, value: unknown): unknown =>
+  key === 'spec'
+    ? replaceValues(value, (text, path) =>
+        isVariablePath(path) ? withoutVariableValue(text) : REDACTED_TEXT,
+      )
+    : value;
