@@ -7,7 +7,7 @@ folder=$1 root=$1/root packages=$2
 shift 2
 
 SERVER=linux-image-cloud-amd64,systemd-sysv,udev,dbus,libpam-systemd,openssh-server,sudo,apparmor,iproute2,procps,curl,ca-certificates
-OFFERED='docker.io docker-cli libatomic1 iptables nftables wireguard-tools ufw xfsprogs rsync nfs-kernel-server'
+OFFERED='docker.io docker-cli libatomic1 iptables nftables wireguard-tools ufw xfsprogs rsync nfs-kernel-server iperf3'
 
 # The initrd holds only the modules for the disk, since an emulated processor unpacks it slowly.
 mmdebstrap --quiet --variant=apt --include="$SERVER${packages:+,$packages}" --skip=cleanup/apt/lists --dpkgopt=force-unsafe-io --dpkgopt=force-confold \
