@@ -61,7 +61,10 @@ export interface Place {
 
 export const BRIDGE_MAC = '02:42:00:00:00:01';
 
-/** Gives a host its bridge, and its tunnel to the other host. The link `eth0` must exist. */
+/**
+ * Gives a host its bridge, and its tunnel to the other host. The link `eth0` must exist, and both hosts must be
+ * wired at once. The kernel reports the link as running up to a second late, and Node lists no address before.
+ */
 export const wireHost = (host: Namespace, own: Place, other: Place): Promise<string> =>
   host.sh(`echo 1 >/proc/sys/net/ipv4/ip_forward; ip -batch - <<END
 link set lo up
@@ -75,7 +78,8 @@ address add ${addressInBlock(own.block, 0)}/32 dev shoalvx
 neigh add ${addressInBlock(other.block, 0)} lladdr ${other.mac} dev shoalvx nud permanent
 route add ${addressInBlock(other.block, 0)}/24 via ${addressInBlock(other.block, 0)} dev shoalvx onlink
 END
-bridge fdb append ${other.mac} dst ${other.address} dev shoalvx self permanent`);
+bridge fdb append ${other.mac} dst ${other.address} dev shoalvx self permanent
+until ip link show eth0 | grep -q 'state UP'; do sleep 0.05; done`);
 
 /** The link of a container at its host. */
 export const linkOf = (address: string): string => `veth${address.split('.')[3]}`;
