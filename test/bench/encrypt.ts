@@ -24,7 +24,7 @@ export async function encrypt(bed: Bed, runs: number, figures: Figures): Promise
   });
 }
 
-async function wireGuardByHand(bed: Hosts): Promise<void> {
+export async function wireGuardByHand(bed: Hosts): Promise<void> {
   const sh = async (index: number, script: string) =>
     ok(await bed.exec(index, ['sh', '-ec', script]), script);
   const raise = `ip link add wg0 type wireguard || wireguard-go wg0

@@ -77,12 +77,13 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'dns-alone': { run: dnsAlone, hosts: 1, isExtra: true, tools: DNS_TOOLS },
 };
 
-/** Benchmarks that need no Docker hosts. They read their own flags and run only when they are named. */
+/** Benchmarks that need no ordinary test hosts. They read their own flags and run only when they are named. */
 const STANDALONE: Readonly<Record<string, () => Promise<{ main(args: string[]): Promise<number> }>>> = {
   scale: () => import('./scale/main.ts'),
   placement: () => import('./placement/main.ts'),
   size: () => import('./size.ts'),
   crowd: () => import('./crowd/main.ts'),
+  'encrypt-kernel': () => import('./encrypt-kernel.ts'),
 };
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);

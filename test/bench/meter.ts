@@ -44,7 +44,7 @@ export async function takeTurns(figures: Figures, runs: number, own: Route, peer
 type Turn = Record<string, [value: number, unit: string]>;
 
 /** Adds what `measure` finds on each of two routes, and the ratios. */
-async function alternate(
+export async function alternate(
   figures: Figures,
   runs: number,
   own: Route,
@@ -94,10 +94,10 @@ function busySeconds(): number {
 }
 
 /** Measures one TCP connection: its speed, and what it carries for a second of processor time. */
-async function iperf({ bed, from, to }: Route): Promise<Turn> {
-  const before = busySeconds();
+export async function iperf({ bed, from, to }: Route, seconds = SECONDS, busy = busySeconds): Promise<Turn> {
+  const before = busy();
   const serving = inside(bed, to, ['iperf3', '--server', '--one-off']);
-  const client = ['iperf3', '--client', to.address, '--time', `${SECONDS}`, '--json'];
+  const client = ['iperf3', '--client', to.address, '--time', `${seconds}`, '--json'];
   // iperf3 exits with 0 even if the server does not listen yet, so check its output.
   const { end } = await until('the server listens', THERE_MS, async () => {
     const { stdout } = await inside(bed, from, client);
@@ -106,7 +106,7 @@ async function iperf({ bed, from, to }: Route): Promise<Turn> {
   await serving;
   return {
     throughput: [end.sum_received.bits_per_second / 1e9, 'Gbit/s'],
-    per_processor_second: [end.sum_received.bytes / 1e6 / (busySeconds() - before), 'MB'],
+    per_processor_second: [end.sum_received.bytes / 1e6 / (busy() - before), 'MB'],
   };
 }
 

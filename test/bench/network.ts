@@ -63,7 +63,7 @@ export async function compare(figures: Figures, runs: number, ours: Side, theirs
   for (const close of closers) await close();
 }
 
-async function routeOf([name, bed, network]: Side): Promise<Route> {
+export async function routeOf([name, bed, network]: Side): Promise<Route> {
   return { name, bed, from: await endOn(bed.host(1), network), to: await endOn(bed.host(2), network) };
 }
 
