@@ -352,6 +352,8 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
 
   it('take a host back to 0.8, and upgrade it without replacing a container, just before a power cut', async () => {
     await done(`shoal host add ${login(2)} --yes`);
+    // The package of 0.8 has no libatomic of its own.
+    await inside(2, 'apt-get install --yes libatomic1');
     const older = await dataOf(`shoal host upgrade h2 --timeout 20m --package ${packageOf()}`);
     expect(older).toMatchObject([{ host: 'h2', version: '0.8.0' }]);
     await untilServed();
