@@ -14,6 +14,17 @@ export const writingPlans = ({ containers }: EngineModel): ContainerPlan[] =>
     seen.state === 'running' && !isFenced ? plan : [],
   );
 
+/** Like Docker, this includes the volumes of `volumes_from`. */
+function volumesMountedBy(engine: EngineModel, plan: ContainerPlan): string[] {
+  const from = plan.options.HostConfig?.['VolumesFrom'];
+  const lenders = (Array.isArray(from) ? from : []).flatMap((name) => engine.containers.get(name) ?? []);
+  const borrowed = lenders.flatMap((lender) => [
+    ...volumesMountedBy(engine, lender.plan),
+    ...(lender.seen.unnamed ?? []).map(({ volume }) => volume),
+  ]);
+  return [...volumesWrittenByPlan(plan), ...borrowed];
+}
+
 /** Lists the writers as the driver does before a start: running containers, and starts that are under way. */
 export const writersBeside = (engine: EngineModel, driver: Driver, own: string): VolumeWriterContainer[] =>
   [...driver.underWay, ...runningPlans(engine)]
@@ -23,7 +34,7 @@ export const writersBeside = (engine: EngineModel, driver: Driver, own: string):
         plan.name,
         plan.image,
         { ...plan.labels, [CLAIM_LABEL]: plan.claim },
-        volumesWrittenByPlan(plan),
+        volumesMountedBy(engine, plan),
       ),
     );
 

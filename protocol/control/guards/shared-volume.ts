@@ -1,9 +1,13 @@
-/** Refuses replicas that cannot share the one volume that they name (rule D9). */
+/** Refuses replicas that cannot share the one volume or folder that they get (rule D9). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
+import { concurrencyOf, replicasOf } from '../../model/services/parts.ts';
+import { isDatabasePath } from '../../model/volumes/anonymous.ts';
+import { borrowedMountsOf, ownMountsOf, type WrittenMount } from '../../model/volumes/borrowed.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { decideSharing, needsSeveralHosts, wouldShareDatabase } from '../../model/volumes/sharing.ts';
+import { allowsOtherWriters } from '../../model/volumes/writers.ts';
 import { type ChangeGuard, faultsPerService, specsAfterChange } from './change.ts';
 
 export const OWN_VOLUMES_ADVICE =
@@ -25,4 +29,30 @@ export const sharedVolumeGuard: ChangeGuard = (state, change) => {
       .filter((source) => decideSharing(state, source, specs, change.facts?.volumes?.found))
       .map((source) => whyNotShareable(spec, source)),
   );
+};
+
+const mayWriteSideBySide = (spec: ServiceSpec): boolean =>
+  Math.min(replicasOf(spec), concurrencyOf(spec)) > 1 &&
+  spec.TaskTemplate.Placement?.MaxReplicas !== 1 &&
+  !allowsOtherWriters(spec);
+
+/** Finds replicas that would write one database in a folder, or through `volumes_from`. */
+export const sharedDatabaseGuard: ChangeGuard = (state, change) => {
+  const specs = specsAfterChange(state, change);
+  const isChanged = (spec: ServiceSpec): boolean => change.services.some((step) => step.spec === spec);
+  const isOneForAll = (spec: ServiceSpec, { owner, source }: WrittenMount): boolean =>
+    (source !== '' && decideSharing(state, source, specs, change.facts?.volumes?.found)) ||
+    (replicasOf(owner) > 0 && replicasOf(owner) < replicasOf(spec));
+  // A change of the lender may be the cause, so the service need not be part of the change.
+  const services = specs.filter(mayWriteSideBySide).map((spec) => ({ held: undefined, spec }));
+  return faultsPerService({ ...change, services }, ({ spec }) => {
+    const folders = ownMountsOf(state, spec).filter(({ source }) => isBindPath(source));
+    return [...folders, ...borrowedMountsOf(state, spec, specs)]
+      .filter((mount) => isChanged(spec) || isChanged(mount.owner))
+      .filter((mount) => isDatabasePath(mount.path) && isOneForAll(spec, mount))
+      .map(({ owner, path, source }) => {
+        const where = owner === spec ? source : `${path} of ${owner.Name}`;
+        return `its replicas would all write the database in ${where}, which damages it: run one replica, or write \`x-shoal: {allow_other_writers: true}\` if they are not database servers`;
+      });
+  });
 };

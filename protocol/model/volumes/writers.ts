@@ -16,8 +16,10 @@ import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
+import { isAbsent } from '../services/deferred.ts';
 import { isGlobal, isOneOff, type Service } from '../services/read.ts';
 import { fieldGroupRow } from '../services/rows.ts';
+import { borrowedVolumesOf } from './borrowed.ts';
 import { writtenVolumesOf } from './of-slot.ts';
 import { areFromOtherComposeFiles } from './sharers.ts';
 
@@ -41,6 +43,11 @@ export const allowsOtherWriters = ({ Labels }: ServiceSpec): boolean =>
  */
 const allowsOthers = (spec: ServiceSpec): boolean => allowsOtherWriters(spec) || isOneOff({ spec });
 
+export const ownAndBorrowedVolumesOf = (state: State, service: Service, slot: Slot): string[] => [
+  ...writtenVolumesOf(state, service, slot),
+  ...borrowedVolumesOf(state, service, slot),
+];
+
 /**
  * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for
  * this task. Their other writers ran beside that container, and waiting for them now would turn an update
@@ -53,13 +60,13 @@ export function soleWriterPlanOf(
   inherited: readonly string[] = [],
   anonymous: readonly string[] = [],
 ): SoleWriterPlan | undefined {
-  const volumes = [...writtenVolumesOf(state, service, slot), ...anonymous].filter(
+  const volumes = [...ownAndBorrowedVolumesOf(state, service, slot), ...anonymous].filter(
     (volume) => !inherited.includes(volume),
   );
   if (volumes.length === 0 || allowsOthers(service.spec)) return undefined;
   const { id, ownName, stack, spec } = service;
   const others = [...state.services.values()].filter(
-    (other) => other.id !== id && (other.stack === stack || other.ownName === ownName),
+    (other) => other.id !== id && !isAbsent(other) && (other.stack === stack || other.ownName === ownName),
   );
   const isOfFile = (other: Service): boolean =>
     other.stack === stack &&
@@ -75,9 +82,7 @@ export function soleWriterPlanOf(
     stack,
     image: spec.TaskTemplate.ContainerSpec.Image,
     partners: others.filter(isOfFile).map((other) => other.id),
-    living: Object.fromEntries(
-      others.filter(({ deferred }) => deferred?.pruned !== 'stopped').map((other) => [other.id, other.name]),
-    ),
+    living: Object.fromEntries(others.map((other) => [other.id, other.name])),
   };
 }
 

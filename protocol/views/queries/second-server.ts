@@ -3,25 +3,22 @@
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import type { OneOffOverrides } from '../../base/contract/run.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { cleanPath } from '../../base/formats/folder.ts';
 import { imageRepository } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
-import { checkedMountsOf } from '../../model/services/options/mounts.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
+import { borrowedMountsOf, dataNameOf, ownMountsOf } from '../../model/volumes/borrowed.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
 
-const databaseVolumesOf = ({ TaskTemplate }: ServiceSpec): string[] =>
-  checkedMountsOf(TaskTemplate).flatMap((mount) =>
-    mount.Type !== 'tmpfs' && mount.Source && !mount.ReadOnly && isDatabasePath(cleanPath(mount.Target))
-      ? mount.Source
-      : [],
-  );
+const databaseVolumesOf = (state: State, spec: ServiceSpec): string[] =>
+  [...ownMountsOf(state, spec), ...borrowedMountsOf(state, spec)]
+    .filter(({ path }) => isDatabasePath(path))
+    .map(dataNameOf);
 
 /** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
 const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolean =>
@@ -34,9 +31,10 @@ export function databasesSharedWithOneOff(
   oneOff: ServiceSpec,
 ): { server: Service; volume: string }[] {
   if (allowsOtherWriters(oneOff)) return [];
-  const own = databaseVolumesOf(oneOff);
+  const own = databaseVolumesOf(state, oneOff);
+  if (own.length === 0) return [];
   return [...state.services.values()].flatMap((server) => {
-    const volume = databaseVolumesOf(server.spec).find((source) => own.includes(source));
+    const volume = databaseVolumesOf(state, server.spec).find((source) => own.includes(source));
     if (volume === undefined || isOneOff(server) || !hasSameProgram(oneOff, server)) return [];
     return hasLiveTasks(state, server) ? { server, volume } : [];
   });

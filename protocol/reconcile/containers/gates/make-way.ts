@@ -17,7 +17,7 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { specOfTask } from '../../../model/services/releases/of-task.ts';
-import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
+import { ownAndBorrowedVolumesOf } from '../../../model/volumes/writers.ts';
 import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER, isHealthy } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { handleTaskEnd } from '../failed.ts';
@@ -61,7 +61,8 @@ export const freeExclusiveResourcesGate: StartGate = (state, { service, work, pl
 
 function writtenBy(state: State, service: Service, { claim }: ObservedContainer): string[] {
   const { slot, generation } = splitClaimId(claim);
-  return writtenVolumesOf(state, { ...service, spec: specOfTask(state.table, service, generation) }, slot);
+  const spec = specOfTask(state.table, service, generation);
+  return ownAndBorrowedVolumesOf(state, { ...service, spec }, slot);
 }
 
 const anonymousIn = ({ unnamed = [] }: ObservedContainer): string[] => unnamed.map(({ volume }) => volume);

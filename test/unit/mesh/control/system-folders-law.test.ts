@@ -7,6 +7,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { ALLOW_OTHER_WRITERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { runningPlans } from '../../../../sim/engine/writers.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -48,7 +49,9 @@ function stackOf({ project, services }: Plan, image = 'web:1'): ServiceSpec[] {
     ];
     // 0.7 refuses services that share a volume and are bound to different hosts.
     const host = isUsual && folder?.startsWith('common') ? null : plan.host;
-    return mounting(`wiki_app${at}`, mounts, { replicas: plan.replicas, host, image });
+    const sharesDatabase = plan.replicas > 1 && plan.paths.includes('/usr/local/pg');
+    const Labels = sharesDatabase ? { [ALLOW_OTHER_WRITERS_LABEL]: 'true' } : undefined;
+    return mounting(`wiki_app${at}`, mounts, { replicas: plan.replicas, host, image, Labels });
   });
 }
 
