@@ -179,6 +179,8 @@ export interface VolumeWriterContainer {
   /** its stack, or its Compose project */
   stack: string | null;
   isOneOff: boolean;
+  /** for a one-off command: the services whose server it runs */
+  serverOf?: string[] | undefined;
 }
 
 /**

@@ -1,5 +1,14 @@
 /** The call `writers`: the running containers of another host that write some volumes. */
-import { flag, list, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
+import type { VolumeWriterContainer } from '../../../protocol/base/engine.ts';
+import {
+  flag,
+  list,
+  nullable,
+  object,
+  optional,
+  text,
+  type Validator,
+} from '../../../protocol/base/wire/shape.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { MAX_VOLUMES_PER_CALL, volumeNameShape } from './call-volumes.ts';
@@ -8,7 +17,7 @@ const MAX_WRITERS = 1_000;
 
 const label = nullable(text());
 
-const writer = object({
+const writer: Validator<VolumeWriterContainer> = object({
   container: text(),
   image: text(),
   volumes: list(volumeNameShape, MAX_VOLUMES_PER_CALL),
@@ -16,6 +25,7 @@ const writer = object({
   service: label,
   stack: label,
   isOneOff: flag,
+  serverOf: optional(list(text(), MAX_WRITERS)),
 });
 const request = object({ names: list(volumeNameShape, MAX_VOLUMES_PER_CALL) });
 

@@ -25,7 +25,7 @@ import { validateBody } from '../inputs/body.ts';
 import { requireService } from '../inputs/named-service.ts';
 import { checkServiceToRun, oneOffDeployFromFile, serviceToRunShape } from './from-file.ts';
 import { removeLeftoverOneOffs } from './leftovers.ts';
-import { type ImageQueryContext, refuseSecondDbServer } from './second-server.ts';
+import { checkedAsServer, type ImageQueryContext } from './second-server.ts';
 import { oneOffSpec } from './spec.ts';
 import { awaitOneOffExit } from './wait.ts';
 
@@ -92,8 +92,8 @@ export function beginOneOffRun(
       const body = fromFile
         ? oneOffDeployFromFile(fromFile, settings, mark, !restrictedUser(request.caller.user))
         : { services: [oneOffSpec(service.spec, settings, mark)] };
-      const spec = body.services[0]!;
-      await refuseSecondDbServer(member, spec);
+      const spec = await checkedAsServer(member, body.services[0]!, service.spec);
+      body.services = [spec];
       if (wanted.dryRun) {
         await routes.call('POST /deploy/plan', { body });
         return { data: { exitCode: 0 } };

@@ -5,10 +5,18 @@
  */
 
 import { runningClaims } from '../../../protocol/auction/slots/slots.ts';
+import { hasLiveTasks } from '../../../protocol/auction/slots/task-hosts.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { RUNS_SERVER_OF_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
-import type { Service } from '../../../protocol/model/services/read.ts';
-import { databasesSharedWithOneOff, startsDatabase } from '../../../protocol/views/queries/second-server.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { specImage } from '../../../protocol/model/services/image.ts';
+import { isOneOff, type Service } from '../../../protocol/model/services/read.ts';
+import {
+  databasesSharedWithOneOff,
+  startsDatabase,
+  writesDatabase,
+} from '../../../protocol/views/queries/second-server.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { platformsCall } from '../images/call-platforms.ts';
@@ -19,23 +27,53 @@ export type ImageQueryContext = AskContext & { images: Pick<ImageManager, 'platf
 /** Without an answer, only the commands in the specifications are compared. */
 const ASK_MS = 2_000;
 
-/** Asks the hosts of a service for the default command of its image. */
-async function imageCommandsOf(member: ImageQueryContext, server: Service): Promise<string[][]> {
-  const claims = member.loop.read((state) => runningClaims(state, server));
-  const hosts = [...new Set(claims.map(({ row }) => row.origin))];
-  const images = [...new Set(claims.map(({ body }) => body.imageId ?? body.image))];
+/** Asks for the default command of a service's image. If it has no task, any host may have that image. */
+async function imageCommandsOf(
+  member: ImageQueryContext,
+  spec: ServiceSpec,
+  server?: Service,
+): Promise<string[][]> {
+  const claims = server ? member.loop.read((state) => runningClaims(state, server)) : [];
+  const isRunning = claims.length > 0;
+  const hosts = [...new Set(isRunning ? claims.map(({ row }) => row.origin) : member.loop.read(liveHosts))];
+  const images = isRunning
+    ? [...new Set(claims.map(({ body }) => body.imageId ?? body.image))]
+    : [specImage(spec)];
   const asked = await platformsCall.ask(member, hosts, ASK_MS, { images }, { isOptional: true });
   return answeredOnly(asked).flatMap(({ answer }) => answer.copies.map(({ command = [] }) => command));
 }
 
-/** Throws ApiError if the command would be a second server on the files of a database. */
-export async function refuseSecondDbServer(member: ImageQueryContext, oneOff: ServiceSpec): Promise<void> {
-  for (const { server, volume } of member.loop.read((state) => databasesSharedWithOneOff(state, oneOff))) {
-    if (!startsDatabase(oneOff, server.spec, await imageCommandsOf(member, server))) continue;
-    const { name } = server;
-    throw new ApiError(
-      'BAD_REQUEST',
-      `this would start a second server on ${volume}, which ${name} is writing: give another command, use \`${shoalCommand('exec', name, 'COMMAND')}\`, or run \`${shoalCommand('stop', name)}\` first`,
-    );
+/**
+ * Throws ApiError if the command would be a second server on the files of a database. If it is the only one,
+ * it gets the label that keeps the database's tasks waiting. `original` may be in a file only.
+ */
+export async function checkedAsServer(
+  member: ImageQueryContext,
+  oneOff: ServiceSpec,
+  original: ServiceSpec,
+): Promise<ServiceSpec> {
+  if (!member.loop.read((state) => writesDatabase(state, oneOff))) return oneOff;
+  const isServerOf = async (spec: ServiceSpec, server?: Service): Promise<boolean> =>
+    startsDatabase(oneOff, spec, await imageCommandsOf(member, spec, server));
+  const shared = member.loop.read((state) => databasesSharedWithOneOff(state, oneOff));
+  const isDeployed = shared.some(({ server }) => server.name === original.Name);
+  const idle = !isDeployed && (await isServerOf(original)) ? [original.Name] : [];
+  for (const { server, volume } of shared) {
+    if (!(await isServerOf(server.spec, server))) continue;
+    if (member.loop.read((state) => hasLiveTasks(state, server))) throw secondServerError(server, volume);
+    idle.push(server.ownName);
   }
+  if (idle.length === 0) return oneOff;
+  const { TaskTemplate: task } = oneOff;
+  const Labels = { ...task.ContainerSpec.Labels, [RUNS_SERVER_OF_LABEL]: idle.join() };
+  return { ...oneOff, TaskTemplate: { ...task, ContainerSpec: { ...task.ContainerSpec, Labels } } };
+}
+
+function secondServerError(server: Service, volume: string): ApiError {
+  const { name } = server;
+  const ending = isOneOff(server) ? shoalCommand('service', 'rm', name) : shoalCommand('stop', name);
+  return new ApiError(
+    'BAD_REQUEST',
+    `this would start a second server on ${volume}, which ${name} is writing: give another command, use \`${shoalCommand('exec', name, 'COMMAND')}\`, or run \`${ending}\` first`,
+  );
 }

@@ -42,6 +42,8 @@ export const HOST_SITE_LABEL = 'shoal.site';
 
 /** marks a command of `shoal run` that starts only once its client has attached */
 export const AWAITS_ATTACH_LABEL = 'shoal.attach'; // rule D13
+/** on a command of `shoal run`: the databases whose server it runs, separated by commas */
+export const RUNS_SERVER_OF_LABEL = 'shoal.server-of'; // rule D16
 /** `x-shoal: {engine-socket: ...}`: `true` or `false` */
 export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
 /** `x-shoal: {check: ...}`: port and path, such as `8080/healthz` */

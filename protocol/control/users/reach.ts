@@ -25,6 +25,7 @@ const OF_LABELS: Record<Exclude<SettingPrivilege, 'host'>, (string | undefined)[
   stack: [
     ...[
       label.AWAITS_ATTACH_LABEL,
+      label.RUNS_SERVER_OF_LABEL,
       label.HTTP_CHECK_LABEL,
       label.CHECK_DOMAINS_LABEL,
       label.DEFAULT_ROUTE_PORT_LABEL,

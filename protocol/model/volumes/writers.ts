@@ -10,6 +10,7 @@ import {
   ALLOW_OTHER_WRITERS_LABEL,
   CLAIM_LABEL,
   ONE_OFF_LABEL,
+  RUNS_SERVER_OF_LABEL,
   SERVICE_NAME_LABEL,
 } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
@@ -99,6 +100,7 @@ export const volumeWriterFromLabels = (
   service: labels[SERVICE_NAME_LABEL] ?? null,
   stack: labels[STACK_LABEL] ?? labels['com.docker.compose.project'] ?? null,
   isOneOff: labels[ONE_OFF_LABEL] !== undefined,
+  serverOf: labels[RUNS_SERVER_OF_LABEL]?.split(','),
 });
 
 export const volumeWrittenByBoth = (
@@ -108,10 +110,13 @@ export const volumeWrittenByBoth = (
 
 /**
  * True for the containers that share volumes with the task by design: other replicas, services of its file,
- * commands of `shoal run`.
+ * commands of `shoal run` other than its server.
  */
-export function mayWriteBeside(task: SoleWriterPlan, { claim, isOneOff }: VolumeWriterContainer): boolean {
-  if (claim === null) return false;
+export function mayWriteBeside(
+  task: SoleWriterPlan,
+  { claim, isOneOff, serverOf }: VolumeWriterContainer,
+): boolean {
+  if (claim === null || serverOf?.includes(task.name)) return false;
   const { slot } = splitClaimId(claim);
   const id = slotService(slot);
   return (
@@ -137,8 +142,10 @@ export function whyBlockedByWriter(
 
 function causeOf(
   task: SoleWriterPlan,
-  { container, image, claim, service, stack }: VolumeWriterContainer,
+  { container, image, claim, service, stack, serverOf }: VolumeWriterContainer,
 ): string | null {
+  if (serverOf?.includes(task.name) && service !== null)
+    return `it is a command of \`shoal run\` that runs the same server, so wait for it, or end it with \`${shoalCommand('service', 'rm', service)}\``;
   const id = claim === null ? null : slotService(splitClaimId(claim).slot);
   const living = id === null ? undefined : task.living[id];
   const isOfStack = stack !== null && stack === task.stack;

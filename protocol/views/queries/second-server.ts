@@ -4,7 +4,7 @@ import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import type { OneOffOverrides } from '../../base/contract/run.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { imageRepository } from '../../base/formats/image-name.ts';
-import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { ONE_OFF_LABEL, RUNS_SERVER_OF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { serviceNamed } from '../../model/services/find.ts';
@@ -20,23 +20,30 @@ const databaseVolumesOf = (state: State, spec: ServiceSpec): string[] =>
     .filter(({ path }) => isDatabasePath(path))
     .map(dataNameOf);
 
+export const writesDatabase = (state: State, spec: ServiceSpec): boolean =>
+  !allowsOtherWriters(spec) && databaseVolumesOf(state, spec).length > 0;
+
+const runsServer = ({ TaskTemplate }: ServiceSpec): boolean =>
+  TaskTemplate.ContainerSpec.Labels?.[RUNS_SERVER_OF_LABEL] !== undefined;
+
 /** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
 const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolean =>
   oneOff.Labels?.[ONE_OFF_LABEL] === ownName ||
   imageRepository(specImage(oneOff)) === imageRepository(specImage(spec));
 
-/** Lists the running databases whose files the command would write with the same program. */
+/**
+ * Lists the databases whose files the command would write with the same program. These include other commands
+ * that run a server.
+ */
 export function databasesSharedWithOneOff(
   state: State,
   oneOff: ServiceSpec,
 ): { server: Service; volume: string }[] {
-  if (allowsOtherWriters(oneOff)) return [];
   const own = databaseVolumesOf(state, oneOff);
-  if (own.length === 0) return [];
   return [...state.services.values()].flatMap((server) => {
     const volume = databaseVolumesOf(state, server.spec).find((source) => own.includes(source));
-    if (volume === undefined || isOneOff(server) || !hasSameProgram(oneOff, server)) return [];
-    return hasLiveTasks(state, server) ? { server, volume } : [];
+    if (volume === undefined || !hasSameProgram(oneOff, server)) return [];
+    return isOneOff(server) && !runsServer(server.spec) ? [] : { server, volume };
   });
 }
 

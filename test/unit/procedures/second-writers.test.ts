@@ -4,12 +4,18 @@
 import { describe, expect, it } from 'vitest';
 import type { OneOffOverrides } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { ALLOW_OTHER_WRITERS_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { runFor } from '../../../sim/mesh/mesh.ts';
+import {
+  ALLOW_OTHER_WRITERS_LABEL,
+  BUILT_IMAGE_ID_LABEL,
+  JOINED_SERVICES_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { runFor, command as tell } from '../../../sim/mesh/mesh.ts';
 import { DATABASE, mounting } from '../mesh/control/system-folders.ts';
 import { deploying, usersMesh } from '../mesh/users.ts';
 import { ask } from './ask.ts';
 import { newMesh } from './crm.ts';
+import { runningOn } from './fakes/engine.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play } from './mesh.ts';
 
@@ -20,6 +26,15 @@ const ALLOWED = { Labels: { [ALLOW_OTHER_WRITERS_LABEL]: 'true' } };
 function withContainer(spec: ServiceSpec, container: object): ServiceSpec {
   Object.assign(spec.TaskTemplate.ContainerSpec, container);
   return spec;
+}
+
+function withImageCommand(member: { images: object }): void {
+  const copy = { platform: 'linux/amd64', hasDigest: false, isDigestItsId: false, command: ['postgres'] };
+  const platforms = async (images: string[]) => ({
+    copies: images.map((image) => ({ ...copy, image })),
+    emulated: [],
+  });
+  member.images = { ...member.images, platforms };
 }
 
 describe('a one-off command', () => {
@@ -34,6 +49,9 @@ describe('a one-off command', () => {
     database('shop_reader', idle, 'data:ro'),
     database('shop_resting', idle, `resting:${DATABASE}`),
     database('shop_allowed', ALLOWED, `allowed:${DATABASE}`),
+    withContainer(mounting('shop_borrower', [], { image: 'postgres:17', ...idle }), {
+      Labels: { [JOINED_SERVICES_LABEL]: 'volumes=shop_db' },
+    }),
     withContainer(mounting('shop_app', ['uploads']), { Args: ['python', 'manage.py'] }),
   ];
 
@@ -41,19 +59,7 @@ describe('a one-off command', () => {
     const mesh = await newMesh(2);
     await mesh.deploy('shop', SERVICES);
     // Only the host of the database has its image.
-    const copies = [
-      {
-        image: 'postgres:17',
-        platform: 'linux/amd64',
-        hasDigest: false,
-        isDigestItsId: false,
-        command: ['postgres'],
-      },
-    ];
-    const { member } = mesh.bed.machines.get('h2')!;
-    Object.assign(member, {
-      images: { ...member.images, platforms: async () => ({ copies, emulated: [] }) },
-    });
+    withImageCommand(mesh.bed.machines.get('h2')!.member);
     return async (service: string, settings: OneOffOverrides = {}) => {
       const before = mesh.started.length;
       const body = { service, ...settings };
@@ -73,6 +79,7 @@ describe('a one-off command', () => {
       ...commands.map((command): [string, OneOffOverrides] => ['shop_db', { command }]),
       ['shop_db', { entrypoint: ['postgres'] }],
       ['shop_twin', {}],
+      ['shop_borrower', {}],
     ];
     for (const [service, settings] of cases)
       expect(await run(service, settings), JSON.stringify(settings)).toEqual({
@@ -105,6 +112,70 @@ describe('a one-off command', () => {
     const run = await startShop();
     const said = expect.stringMatching(/second copy of shop_app.*uploads/);
     expect(await run('shop_app')).toEqual({ isStarted: true, said });
+  });
+});
+
+describe('a stopped database', () => {
+  const db = mounting('shop_db', [`data:${DATABASE}`], { image: 'postgres:17' });
+  const dump = mounting('shop_dump', [`data:${DATABASE}`], { image: 'postgres:17', replicas: 0 });
+
+  /** Stops the database, runs a command, and starts the database again. */
+  async function startBeside(service: string, command: string[]) {
+    const mesh = await newMesh(1);
+    await mesh.deploy('shop', [db, withContainer(dump, { Args: ['pg_dumpall'] })]);
+    const machine = mesh.bed.machines.get('h1')!;
+    withImageCommand(machine.member);
+    const give = async (order: Command) => {
+      tell(mesh.bed.mesh, machine.host, order);
+      await play(mesh.bed, 15_000);
+    };
+    async function run() {
+      const asked = ask(machine, { route: 'POST /run', body: { service, command } });
+      await play(mesh.bed, 5_000);
+      return asked;
+    }
+    await give({ command: 'stop', names: ['shop_db'] });
+    const asked = await run();
+    const again = await run();
+    await give({ command: 'start', names: ['shop_db'] });
+    const isUp = () => runningOn(machine.docker).some(({ seen }) => seen.name.startsWith('shop_db.'));
+    const wasUp = isUp();
+    for (const one of [asked, again]) one.cancel?.();
+    await play(mesh.bed, 60_000, () => asked.end() && again.end() && isUp());
+    return { wasUp, isUp: isUp(), isRepeatRefused: again.said.join().includes('second server') };
+  }
+
+  it.each([[[]], [['postgres', '--single']]])(
+    'waits while the command %j runs its server',
+    async (command) => {
+      expect(await startBeside('shop_db', command)).toEqual({
+        wasUp: false,
+        isUp: true,
+        isRepeatRefused: true,
+      });
+    },
+  );
+
+  it('waits for such a command of its file when it is first deployed', async () => {
+    const mesh = await newMesh(1);
+    const machine = mesh.bed.machines.get('h1')!;
+    withImageCommand(machine.member);
+    const body = { service: 'shop_db', fromFile: { stack: 'shop', spec: db } };
+    const asked = ask(machine, { route: 'POST /run', body });
+    await play(mesh.bed, 5_000);
+    await mesh.deploy('shop', [db]);
+    expect(runningOn(machine.docker).map(({ seen }) => seen.name)).toEqual([
+      expect.stringContaining('-run-'),
+    ]);
+    asked.cancel?.();
+    await play(mesh.bed, 20_000, asked.end);
+  });
+
+  it.each([
+    ['shop_db', ['psql', '-h', 'db']],
+    ['shop_dump', []],
+  ])('starts beside the client %s %j', async (service, command) => {
+    expect(await startBeside(service, command)).toMatchObject({ wasUp: true });
   });
 });
 
