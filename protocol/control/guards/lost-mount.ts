@@ -12,8 +12,8 @@ import { isScratchPath } from '../../model/volumes/anonymous.ts';
 import { allSourcesOf } from '../../model/volumes/of-slot.ts';
 import { mayHaveData } from '../../model/volumes/removed-folders.ts';
 import { activeClaims } from '../../network/domains/served.ts';
-import { sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
-import { hiddenWritesText } from '../../views/queries/hidden-writes.ts';
+import { versionsInUse } from '../../views/queries/fallback-data.ts';
+import { dataHiddenBy, hiddenWritesText } from '../../views/queries/hidden-writes.ts';
 import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
 import { type Change, type ChangeGuard, type ChangeStep, unprefixedFaultsPerService } from './change.ts';
 
@@ -116,6 +116,6 @@ export const hiddenWritesGuard: ChangeGuard = (state, change) =>
   unprefixedFaultsPerService(change, ({ held, spec }) => {
     // The rollback of a stack has one question for all its services.
     if (!held || spec === held.spec || change.stack) return null;
-    const loss = hiddenWritesText(state, sourcesHiddenBy(state, held, spec));
+    const loss = hiddenWritesText(state, dataHiddenBy(state, held, spec));
     return loss && `the rollback of ${held.name} hides ${loss}`;
   });

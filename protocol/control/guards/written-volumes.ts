@@ -6,7 +6,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isAnonymousMount } from '../../model/services/options/mounts.ts';
 import type { AnonymousVolumeRecord } from '../../model/volumes/anonymous.ts';
-import { declaredAsData, mountAt, presentAnonymousVolumes } from '../../model/volumes/anonymous-data.ts';
+import { declaredAsData, mountAt, writtenAnonymousVolumes } from '../../model/volumes/anonymous-data.ts';
 import { isSameImage, mayHoldOldCode } from '../../model/volumes/inherited.ts';
 import { asksToStartFirst, cannotRunSideBySide } from '../../model/volumes/replacement.ts';
 import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
@@ -14,9 +14,7 @@ import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts
 /** Lists the written volumes of the containers that a step replaces. */
 function writtenBefore(state: State, { held, spec }: ChangeStep): AnonymousVolumeRecord[] {
   if (!held || sameValue(held.spec.TaskTemplate, spec.TaskTemplate)) return [];
-  return held.slots
-    .flatMap((slot) => presentAnonymousVolumes(state, held, slot))
-    .filter(({ isWritten }) => isWritten);
+  return writtenAnonymousVolumes(state, held);
 }
 
 function isUndecided(spec: ServiceSpec, { path }: AnonymousVolumeRecord): boolean {
@@ -28,17 +26,23 @@ function isUndecided(spec: ServiceSpec, { path }: AnonymousVolumeRecord): boolea
 const advice = (path: string, ifKept: string): string =>
   `add \`{type: volume, target: ${path}, x-shoal: {data: true}}\` to its volumes to keep these files${ifKept}, or write \`data: false\` there for a new volume at each update`;
 
+/** Docker's stack files cannot label a mount, so there any mount decides. */
+const dockerAdvice = ({ path, volume }: AnonymousVolumeRecord): string =>
+  `to keep these files in place of the new image's, mount the external volume ${volume} there, as with \`--mount-add type=volume,source=${volume},target=${path}\`. For a new volume with each image, add a mount without a source`;
+
 export const seededVolumeGuard: ChangeGuard = (state, change) =>
-  change.renewsAnonymous
+  change.renewsAnonymous || change.isRollback
     ? []
     : faultsPerService(change, (step) => {
         const { held, spec } = step;
         if (!held || isSameImage(specImage(held.spec), specImage(spec))) return null;
+        const isDocker = change.origin === 'docker';
         return writtenBefore(state, step)
-          .filter((one) => isUndecided(spec, one) && mayHoldOldCode(spec, one))
+          .filter((one) => (isDocker ? !mountAt(spec, one.path) : isUndecided(spec, one)))
+          .filter((one) => mayHoldOldCode(spec, one))
           .map(
-            ({ path }) =>
-              `its tasks have written to ${path}, where the old image has files too: ${advice(path, " in place of the new image's")}`,
+            (one) =>
+              `its tasks have written to ${one.path}, where the old image has files too: ${isDocker ? dockerAdvice(one) : advice(one.path, " in place of the new image's")}`,
           );
       });
 

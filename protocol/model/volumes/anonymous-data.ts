@@ -43,6 +43,11 @@ export function presentAnonymousVolumes(
   return [...latest.values()].filter(({ path, isGivenUp }) => !isGivenUp && keepsAnonymousPath(spec, path));
 }
 
+export const writtenAnonymousVolumes = (state: State, service: Service): AnonymousVolumeRecord[] =>
+  service.slots
+    .flatMap((slot) => presentAnonymousVolumes(state, service, slot))
+    .filter(({ isWritten }) => isWritten);
+
 /** Lists the anonymous volumes that tie the slot to their host. */
 export const anonymousDataOf = (state: State, service: Service, slot: Slot): AnonymousVolumeRecord[] =>
   presentAnonymousVolumes(state, service, slot).filter((one) => holdsTask(state, service, one));

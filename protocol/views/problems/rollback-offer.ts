@@ -14,8 +14,7 @@ import { isSameVersion, versionsOf } from '../../model/services/releases/version
 import { lastWorkingRelease, rollbackTarget } from '../../model/services/releases/way-back.ts';
 import type { DeployedChange } from '../queries/deploys.ts';
 import { changesOf, deploysToTakeBack } from '../queries/deploys.ts';
-import { sourcesHiddenBy } from '../queries/fallback-data.ts';
-import { hiddenWritesText } from '../queries/hidden-writes.ts';
+import { dataHiddenBy, hiddenWritesText } from '../queries/hidden-writes.ts';
 import type { NonEmptyFixes } from './finding.ts';
 import { DEPLOY_AGAIN_FIX } from './finding.ts';
 
@@ -71,7 +70,7 @@ function wouldReturn(state: State, { service, before, isChangedSince }: Deployed
 }
 
 const hiddenBy = (state: State, service: Service, target: Release | undefined): string[] =>
-  target ? sourcesHiddenBy(state, service, withSetup(service.spec, target)) : [];
+  target ? dataHiddenBy(state, service, withSetup(service.spec, target)) : [];
 
 /** Returns the latest earlier version that is not known to be bad. */
 function lastSound({ releases }: Service): Release | undefined {

@@ -26,8 +26,8 @@ import { mayHoldOldCode, outlivesUpdate } from '../../model/volumes/inherited.ts
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
 import { shipmentOf } from './deploys.ts';
-import { sourcesGainedBy, sourcesHiddenBy } from './fallback-data.ts';
-import { hiddenWritesText } from './hidden-writes.ts';
+import { sourcesGainedBy } from './fallback-data.ts';
+import { dataHiddenBy, hiddenWritesText } from './hidden-writes.ts';
 import { updateOutcome } from './update-outcome.ts';
 
 /** Lists the versions, newest first. One without an author is left out if the service has returned to it. */
@@ -72,7 +72,7 @@ function versionInfo(state: State, version: Release, earlier: readonly Release[]
 }
 
 function lossOfRollback(state: State, service: Service, spec: ServiceSpec): Partial<ServiceVersionInfo> {
-  const loses = hiddenWritesText(state, sourcesHiddenBy(state, service, spec));
+  const loses = hiddenWritesText(state, dataHiddenBy(state, service, spec));
   if (!loses) return {};
   return sourcesGainedBy(state, service, spec).length > 0 ? { loses, switchesVolume: true } : { loses };
 }

@@ -2,13 +2,16 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
+import { planStackRollback } from '../../../../../protocol/control/commands/services/stack-rollback.ts';
 import { allAnonymousVolumes } from '../../../../../protocol/model/volumes/anonymous.ts';
 import { inheritedAnonymousVolumes } from '../../../../../protocol/model/volumes/inherited.ts';
 import { unneededSeededVolumes } from '../../../../../protocol/reconcile/containers/record-anonymous.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { inventory } from '../../../../../sim/engine/driver.ts';
+import { runningPlans } from '../../../../../sim/engine/writers.ts';
 import { cutPower } from '../../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, stateOf } from '../../../../../sim/mesh/mesh.ts';
+import { editAsDocker, infoOf } from '../../releases.ts';
 import { readyMesh } from '../../scenario.ts';
 import { anonymousAt, fill, filled, ONLY_SEEDED, onlySeeded, storeWith, volumesInUse } from './written.ts';
 
@@ -62,11 +65,54 @@ it('a failed image that took such a volume over is undone with it', () => {
   expect(updated(mesh, store('bad', true))).toEqual(volumes);
 });
 
-it('a rollback to another image is not refused, and the written volume is set aside', () => {
+it("a Docker client's new image is refused too, until a mount decides", () => {
+  const declaring = () => readyMesh(3, { image: () => ({ volumes: ['/store'] }) });
+  function edited(mounts: (volume: string) => object[]): boolean[] {
+    const { mesh, home, volumes } = filled(storeWith([]), SEEDED, declaring());
+    editAsDocker(mesh, home, storeWith(mounts(volumes[0]!), 1, 'db:2'));
+    runFor(mesh, 40_000);
+    return runningPlans(home.engine).map((plan) =>
+      JSON.stringify([plan.options, plan.unnamed]).includes(volumes[0]!),
+    );
+  }
+  expect(() => edited(() => [])).toThrow('--mount-add');
+  expect(edited((Source) => [{ Type: 'volume', Source, Target: '/store' }])).toEqual([true]);
+  expect(edited(() => [anonymousAt('/store')])).toEqual([false]);
+});
+
+it("a Docker client's rollback is never refused", () => {
+  const { mesh, home } = filled(store('db:1'), ONLY_SEEDED);
+  editAsDocker(mesh, home, store('db:2'));
+  runFor(mesh, 40_000);
+  fill(mesh, { ...SEEDED, isKept: true });
+  const { id, version } = infoOf(mesh, 'db')!;
+  const edit = { id, version, isRollback: true };
+  commandOk(mesh, home, { command: 'deploy', stack: null, services: [store('db:1')], edit });
+});
+
+it('the rollback of a stack names the written volume that it would leave', () => {
+  const mesh = readyMesh(3);
+  for (const [image, facts] of [
+    ['db:1', ONLY_SEEDED],
+    ['db:2', { ...SEEDED, isKept: true }],
+  ] as const) {
+    const services = [{ ...store(image), Name: 'shop_db' }];
+    commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'shop', services });
+    runFor(mesh, 40_000);
+    fill(mesh, facts);
+  }
+  const loses = expect.stringContaining('/store of shop_db.1');
+  expect(planStackRollback(stateOf(mesh.hosts[0]!), 'shop')).toMatchObject({ loses });
+});
+
+it('a rollback to another image needs consent, and sets the written volume aside', () => {
   const { mesh, home, other } = filled(store('db:1'), ONLY_SEEDED);
   const [written] = updated(mesh, store('db:2'));
   fill(mesh, { ...SEEDED, isKept: true });
-  commandOk(mesh, home, { command: 'rollback', service: 'db' });
+  expect(() => commandOk(mesh, home, { command: 'rollback', service: 'db' })).toThrow(
+    /\/store of db.1.*unconfirmed/,
+  );
+  commandOk(mesh, home, { command: 'rollback', service: 'db', confirm: 'all' });
   runFor(mesh, 40_000);
   expect(volumesInUse(mesh).map((volume) => volume === written)).toEqual([false]);
   expect(mesh.hosts.some(({ engine }) => engine.volumes.has(written!))).toBe(true);
