@@ -119,6 +119,8 @@ export interface BindMountFindings {
   /** the file systems that the paths lie on; `isFile`: the path is no folder */
   mounts: { path: string; point: string; type: string; isFile: boolean | undefined }[];
   stale: StaleBindMount[];
+  /** the paths that the host certainly lacks */
+  missing?: string[] | undefined;
 }
 
 /**

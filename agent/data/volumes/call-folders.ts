@@ -2,8 +2,17 @@
  * The calls `folders` and `acceptReplacedFolder`: inspect the bind mounts of another host, and accept a
  * replaced folder as the operator asks (rule D25).
  */
+import type { BindMountFindings } from '../../../protocol/base/engine.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { flag, list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
+import {
+  flag,
+  list,
+  object,
+  oneOf,
+  optional,
+  text,
+  type Validator,
+} from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { isMountResponsive } from '../../base/system/mounts.ts';
 import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
@@ -21,21 +30,24 @@ const ofDeploy = object({
 });
 const onePath = object({ path, isDry: flag });
 
+const findings: Validator<BindMountFindings> = object({
+  mounts: list(object({ path, point: path, type: text(), isFile: optional(flag) }), MAX_VOLUMES_PER_CALL),
+  stale: list(
+    object({
+      claim: text(),
+      path,
+      isWritten: flag,
+      change: oneOf('replaced', 'accepted', 'gone', 'bare'),
+    }),
+    MAX_VOLUMES_PER_CALL,
+  ),
+  missing: optional(list(path, MAX_VOLUMES_PER_CALL)),
+});
+
 export const bindMountsCall = queryCall({
   call: 'folders',
   wanted: ofDeploy,
-  answer: object({
-    mounts: list(object({ path, point: path, type: text(), isFile: optional(flag) }), MAX_VOLUMES_PER_CALL),
-    stale: list(
-      object({
-        claim: text(),
-        path,
-        isWritten: flag,
-        change: oneOf('replaced', 'accepted', 'gone', 'bare'),
-      }),
-      MAX_VOLUMES_PER_CALL,
-    ),
-  }),
+  answer: findings,
   here: async ({ engine }: { engine: Engine }, { paths, services }) =>
     (await engine.folders?.find(paths, services)) ?? { mounts: [], stale: [] },
 });

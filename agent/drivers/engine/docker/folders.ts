@@ -15,6 +15,7 @@ import {
   identifyPath,
 } from '../bind-mount-ledger.ts';
 import type { Engine } from '../contract.ts';
+import { isPathMissing } from '../folders.ts';
 import { claimFromLabels, isOurContainer, type Labels } from '../owner.ts';
 import { findAgentContainer } from './detached.ts';
 import { stillRunning } from './listed.ts';
@@ -109,13 +110,18 @@ async function findFolders(
     }
   }
   const mounts: BindMountFindings['mounts'] = [];
+  const missing: string[] = [];
   for (const path of paths) {
-    const found = (await isMountResponsive(path)) && identifyPath(path);
+    if (!(await isMountResponsive(path))) continue;
+    if (isPathMissing(path)) missing.push(path);
+    const found = identifyPath(path);
     if (!found) continue;
     const isFile = tryOr(false, () => !statSync(path).isDirectory());
     mounts.push({ path, point: found.point, type: found.type, isFile });
   }
-  return { mounts, stale };
+  // An agent in a container does not see all folders of its host.
+  const isSure = missing.length > 0 && !(await findAgentContainer(connection, timing.callMs));
+  return { mounts, stale, ...(isSure && { missing }) };
 }
 
 export function dockerBindMounts(starter: ContainerStartContext): NonNullable<Engine['folders']> {

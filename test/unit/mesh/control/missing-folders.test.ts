@@ -1,0 +1,51 @@
+/** Swarm starts no task on a missing folder, so Docker's clients get no empty one in its place (rule D6). */
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { ofKind } from '../findings.ts';
+import { deploying, usersMesh } from '../users.ts';
+import { mounting } from './system-folders.ts';
+
+const PATH = '/srv/uploads';
+const web = (settings = {}, mount = PATH) => mounting('web', [mount], settings);
+const global: ServiceSpec = { ...web(), Mode: { Global: {} } };
+
+/** What a host answers about the folder. An agent in a container cannot tell. */
+type Answer = 'has' | 'lacks' | 'cannot tell' | 'silent';
+
+function twoHosts() {
+  const { mesh, tell, held } = usersMesh(2);
+  function send(spec: ServiceSpec, answers: Answer[], more: object = { edit: 'new' }): string {
+    const folders = mesh.hosts.flatMap(({ id: host }, at) =>
+      answers[at] === 'silent'
+        ? []
+        : { host, mounts: [], stale: [], missing: answers[at] === 'lacks' ? [PATH] : [] },
+    );
+    return tell(deploying(null, [spec], { volumes: { found: {}, silent: [], folders }, ...more }));
+  }
+  return { send, held };
+}
+
+it.each<[string, ServiceSpec, Answer[], string]>([
+  ['no host has it', web(), ['lacks', 'lacks'], 'h1, h2'],
+  ['only a silent host may have it', web(), ['lacks', 'silent'], 'h1'],
+  ['its constraints rule out the host that has it', web({ host: 'h2' }), ['has', 'lacks'], 'h2'],
+  ['one host of a global service lacks it', global, ['has', 'lacks'], 'h2'],
+])('a service with a new writable folder is refused if %s', (_, spec, answers, hosts) => {
+  expect(twoHosts().send(spec, answers)).toMatch(ofKind('folders', PATH, `on ${hosts}`, 'mkdir'));
+});
+
+it.each<[string, ServiceSpec, Answer[]]>([
+  ['one host has it', web(), ['lacks', 'has']],
+  ['a host cannot tell', web(), ['lacks', 'cannot tell']],
+  ['it only reads the folder', web({}, `${PATH}:ro`), ['lacks', 'lacks']],
+])('a service is accepted if %s', (_, spec, answers) => {
+  expect(twoHosts().send(spec, answers)).toBe('');
+});
+
+it('a compose file creates the folder, and a Docker client may then update the service', () => {
+  const { send, held } = twoHosts();
+  expect(send(global, ['lacks', 'lacks'], {})).toBe('');
+  const { id, version } = held('web')!;
+  const updated = { ...web({ image: 'web:2' }), Mode: global.Mode };
+  expect(send(updated, ['has', 'lacks'], { edit: { id, version, isRollback: false } })).toBe('');
+});
