@@ -5,11 +5,12 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isAnonymousMount } from '../../model/services/options/mounts.ts';
+import type { Service } from '../../model/services/read.ts';
 import type { AnonymousVolumeRecord } from '../../model/volumes/anonymous.ts';
 import { declaredAsData, mountAt, writtenAnonymousVolumes } from '../../model/volumes/anonymous-data.ts';
 import { isSameImage, mayHoldOldCode } from '../../model/volumes/inherited.ts';
 import { asksToStartFirst, cannotRunSideBySide } from '../../model/volumes/replacement.ts';
-import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
+import { type Change, type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
 
 /** Lists the written volumes of the containers that a step replaces. */
 function writtenBefore(state: State, { held, spec }: ChangeStep): AnonymousVolumeRecord[] {
@@ -26,9 +27,9 @@ function isUndecided(spec: ServiceSpec, { path }: AnonymousVolumeRecord): boolea
 const advice = (path: string, ifKept: string): string =>
   `add \`{type: volume, target: ${path}, x-shoal: {data: true}}\` to its volumes to keep these files${ifKept}, or write \`data: false\` there for a new volume at each update`;
 
-/** Docker's stack files cannot label a mount, so there any mount decides. */
-const dockerAdvice = ({ path, volume }: AnonymousVolumeRecord): string =>
-  `to keep these files in place of the new image's, mount the external volume ${volume} there, as with \`--mount-add type=volume,source=${volume},target=${path}\`. For a new volume with each image, add a mount without a source`;
+/** Swarm gives each task new anonymous volumes, so a pipeline that is written for it counts on none. */
+const isOnlyOfDocker = ({ origin }: Change, { releases }: Service): boolean =>
+  origin === 'docker' && releases.every(({ deploy }) => deploy?.kind !== 'file');
 
 export const seededVolumeGuard: ChangeGuard = (state, change) =>
   change.renewsAnonymous || change.isRollback
@@ -36,13 +37,13 @@ export const seededVolumeGuard: ChangeGuard = (state, change) =>
     : faultsPerService(change, (step) => {
         const { held, spec } = step;
         if (!held || isSameImage(specImage(held.spec), specImage(spec))) return null;
-        const isDocker = change.origin === 'docker';
+        if (isOnlyOfDocker(change, held)) return null;
+        const how = change.origin === 'docker' ? ', and deploy that file with `shoal deploy`' : '';
         return writtenBefore(state, step)
-          .filter((one) => (isDocker ? !mountAt(spec, one.path) : isUndecided(spec, one)))
-          .filter((one) => mayHoldOldCode(spec, one))
+          .filter((one) => isUndecided(spec, one) && mayHoldOldCode(spec, one))
           .map(
-            (one) =>
-              `its tasks have written to ${one.path}, where the old image has files too: ${isDocker ? dockerAdvice(one) : advice(one.path, " in place of the new image's")}`,
+            ({ path }) =>
+              `its tasks have written to ${path}, where the old image has files too: ${advice(path, " in place of the new image's")}${how}`,
           );
       });
 

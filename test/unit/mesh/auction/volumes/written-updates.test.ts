@@ -8,7 +8,6 @@ import { inheritedAnonymousVolumes } from '../../../../../protocol/model/volumes
 import { unneededSeededVolumes } from '../../../../../protocol/reconcile/containers/record-anonymous.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { inventory } from '../../../../../sim/engine/driver.ts';
-import { runningPlans } from '../../../../../sim/engine/writers.ts';
 import { cutPower } from '../../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, stateOf } from '../../../../../sim/mesh/mesh.ts';
 import { editAsDocker, infoOf } from '../../releases.ts';
@@ -65,19 +64,25 @@ it('a failed image that took such a volume over is undone with it', () => {
   expect(updated(mesh, store('bad', true))).toEqual(volumes);
 });
 
-it("a Docker client's new image is refused too, until a mount decides", () => {
-  const declaring = () => readyMesh(3, { image: () => ({ volumes: ['/store'] }) });
-  function edited(mounts: (volume: string) => object[]): boolean[] {
-    const { mesh, home, volumes } = filled(storeWith([]), SEEDED, declaring());
-    editAsDocker(mesh, home, storeWith(mounts(volumes[0]!), 1, 'db:2'));
-    runFor(mesh, 40_000);
-    return runningPlans(home.engine).map((plan) =>
-      JSON.stringify([plan.options, plan.unnamed]).includes(volumes[0]!),
-    );
-  }
-  expect(() => edited(() => [])).toThrow('--mount-add');
-  expect(edited((Source) => [{ Type: 'volume', Source, Target: '/store' }])).toEqual([true]);
-  expect(edited(() => [anonymousAt('/store')])).toEqual([false]);
+it("a Docker client's new image is refused too, until the file decides", () => {
+  const { mesh, home, volumes } = filled(store('db:1'), SEEDED);
+  expect(() => editAsDocker(mesh, home, store('db:2'))).toThrow(MOUNT);
+  editAsDocker(mesh, home, store('db:2', true));
+  runFor(mesh, 40_000);
+  expect(volumesInUse(mesh)).toEqual(volumes);
+});
+
+it("a service that only Docker's clients deploy gets a new volume with a new image, as under Swarm", () => {
+  const mesh = readyMesh(3, { image: () => ({ volumes: ['/store'] }) });
+  const host = mesh.hosts[0]!;
+  commandOk(mesh, host, { command: 'deploy', stack: null, services: [storeWith([])], edit: 'new' });
+  runFor(mesh, 10_000);
+  fill(mesh, SEEDED);
+  const [written] = volumesInUse(mesh);
+  editAsDocker(mesh, host, storeWith([], 1, 'db:2'));
+  runFor(mesh, 40_000);
+  expect(volumesInUse(mesh).map((volume) => volume === written)).toEqual([false]);
+  expect(mesh.hosts.some(({ engine }) => engine.volumes.has(written!))).toBe(true);
 });
 
 it("a Docker client's rollback is never refused", () => {
