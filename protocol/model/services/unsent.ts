@@ -15,7 +15,7 @@ import { readDeployFact, UNSENT_SETTINGS_GROUP } from './deploy-facts.ts';
 import { isImageOfTag, specImage } from './image.ts';
 import { containerJoins } from './options/joins.ts';
 import { isDockerSocket, rawMountsOf } from './options/mesh-socket.ts';
-import type { SpecMount } from './options/mounts.ts';
+import { isAnonymousMount, type SpecMount } from './options/mounts.ts';
 import { readPortAddresses } from './options/port-addresses.ts';
 import { hasJobMode, isGlobal, portsOf, replicasOf } from './parts.ts';
 import type { Service } from './read.ts';
@@ -184,9 +184,22 @@ function withVolumeLabel(spec: ServiceSpec, source: string, key: string): Servic
   return withContainer(spec, { Mounts });
 }
 
+/** Keeps what `data` says about an anonymous volume, unless the client mounts something else there. */
+function withAnonymousMount(spec: ServiceSpec, kept: SpecMount): ServiceSpec {
+  const Mounts = rawMountsOf(withMount(spec, kept)).map((mount) =>
+    mount.Target === kept.Target && isAnonymousMount(mount) && !hasDataLabel(mount) ? kept : mount,
+  );
+  return withContainer(spec, { Mounts });
+}
+
+const hasDataLabel = (mount: SpecMount): boolean =>
+  mount.Type === 'volume' && mount.VolumeOptions?.Labels?.[label.VOLUME_DATA_LABEL] !== undefined;
+
 function mountSettings(mount: SpecMount): Setting[] {
   if (mount.Type === 'tmpfs') return [[`tmpfs ${mount.Target}`, (given) => withMount(given, mount)]];
   if (mount.Type !== 'volume') return [];
+  if (!mount.Source && hasDataLabel(mount))
+    return [[`${label.VOLUME_DATA_LABEL} ${mount.Target}`, (given) => withAnonymousMount(given, mount)]];
   return [label.SAME_HOST_LABEL, label.SHARED_VOLUME_LABEL]
     .filter((key) => mount.VolumeOptions?.Labels?.[key] === 'true')
     .map((key) => [`${key} ${mount.Source}`, (given) => withVolumeLabel(given, mount.Source, key)]);

@@ -50,6 +50,17 @@ it('`shoal deploy` removes a setting, and Docker does not bring it back', () => 
   );
 });
 
+it.each([true, false])('keeps `data: %s` of an anonymous volume, with or without its mount', (isData) => {
+  const mount = `{type: volume, target: /store, x-shoal: {data: ${isData}}}`;
+  const { byDocker, specOf } = deployed(`services: {meter: {image: meter, volumes: [${mount}]}}`);
+  const mounts = () => specOf('st_meter').TaskTemplate.ContainerSpec['Mounts'];
+  const before = mounts();
+  for (const Mounts of [[{ Type: 'volume', Target: '/store' }], []]) {
+    byDocker(withContainer(postedOf('meter'), { Mounts }));
+    expect(mounts()).toEqual(before);
+  }
+});
+
 it('a service that only Docker has deployed loses a label that has left its file', () => {
   const { byDocker, services } = oneHost();
   const plain = postedOf('meter');
