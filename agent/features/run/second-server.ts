@@ -54,6 +54,7 @@ export async function checkedAsServer(
 ): Promise<ServiceSpec> {
   if (!member.loop.read((state) => writesDatabase(state, oneOff))) return oneOff;
   const isServerOf = async (spec: ServiceSpec, server?: Service): Promise<boolean> =>
+    startsDatabase(oneOff, spec, []) ||
     startsDatabase(oneOff, spec, await imageCommandsOf(member, spec, server));
   const shared = member.loop.read((state) => databasesSharedWithOneOff(state, oneOff));
   const isDeployed = shared.some(({ server }) => server.name === original.Name);

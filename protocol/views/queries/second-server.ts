@@ -9,7 +9,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
-import { isOneOff, type Service } from '../../model/services/read.ts';
+import { hasJobMode, isOneOff, replicasOf, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { borrowedMountsOf, dataNameOf, ownMountsOf } from '../../model/volumes/borrowed.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
@@ -26,6 +26,9 @@ export const writesDatabase = (state: State, spec: ServiceSpec): boolean =>
 const runsServer = ({ TaskTemplate }: ServiceSpec): boolean =>
   TaskTemplate.ContainerSpec.Labels?.[RUNS_SERVER_OF_LABEL] !== undefined;
 
+const isLasting = (spec: ServiceSpec): boolean =>
+  !isOneOff({ spec }) && !hasJobMode(spec) && replicasOf(spec) > 0;
+
 /** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
 const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolean =>
   oneOff.Labels?.[ONE_OFF_LABEL] === ownName ||
@@ -40,11 +43,19 @@ export function databasesSharedWithOneOff(
   oneOff: ServiceSpec,
 ): { server: Service; volume: string }[] {
   const own = databaseVolumesOf(state, oneOff);
-  return [...state.services.values()].flatMap((server) => {
+  const writers = [...state.services.values()].flatMap((server) => {
     const volume = databaseVolumesOf(state, server.spec).find((source) => own.includes(source));
-    if (volume === undefined || !hasSameProgram(oneOff, server)) return [];
-    return isOneOff(server) && !runsServer(server.spec) ? [] : { server, volume };
+    return volume === undefined ? [] : { server, volume };
   });
+  // A tool that only runs on demand, beside another program that is running, is not the database's server.
+  const lasting = writers.map(({ server }) => server).filter(({ spec }) => isLasting(spec));
+  const isTool =
+    lasting.some((server) => hasLiveTasks(state, server)) &&
+    !lasting.some((server) => hasSameProgram(oneOff, server));
+  return writers.filter(
+    ({ server }) =>
+      hasSameProgram(oneOff, server) && (!isOneOff(server) || (!isTool && runsServer(server.spec))),
+  );
 }
 
 /** `ofImage` has the default commands of the server's image. */

@@ -172,6 +172,29 @@ describe('a stopped database', () => {
   });
 
   it.each([
+    ['a tool', 'shop_tool', false],
+    ['the database', 'shop_db', true],
+  ])('two commands of %s beside a running sidecar', async (_, service, isRefused) => {
+    const mesh = await newMesh(1);
+    const beside = (name: string, replicas: number) =>
+      mounting(name, [`data:${DATABASE}`], { image: `${name}:1`, replicas });
+    await mesh.deploy('shop', [db, beside('shop_sidecar', 1), beside('shop_tool', 0)]);
+    const machine = mesh.bed.machines.get('h1')!;
+    withImageCommand(machine.member);
+    if (isRefused) tell(mesh.bed.mesh, machine.host, { command: 'stop', names: ['shop_db'] });
+    const runs: ReturnType<typeof ask>[] = [];
+    for (const _ of [1, 2]) {
+      await play(mesh.bed, 15_000);
+      runs.push(ask(machine, { route: 'POST /run', body: { service } }));
+    }
+    await play(mesh.bed, 5_000);
+    const commands = runningOn(machine.docker).filter(({ seen }) => seen.name.includes('-run-'));
+    for (const one of runs) one.cancel?.();
+    await play(mesh.bed, 60_000, () => runs.every((one) => one.end()));
+    expect(commands).toHaveLength(isRefused ? 1 : 2);
+  });
+
+  it.each([
     ['shop_db', ['psql', '-h', 'db']],
     ['shop_dump', []],
   ])('starts beside the client %s %j', async (service, command) => {
