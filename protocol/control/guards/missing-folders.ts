@@ -6,9 +6,10 @@
 import { isBindPath } from '../../base/formats/folder.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
-import { sortedNames } from '../../membership/verdict/view.ts';
+import { isDrained, sortedNames } from '../../membership/verdict/view.ts';
 import { bindsPath } from '../../model/services/options/mounts.ts';
 import { isGlobal } from '../../model/services/read.ts';
+import { volumeExists } from '../../model/volumes/home.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hostsMeetingConstraints } from '../../views/queries/platforms.ts';
 import { type ChangeGuard, faultsPerService } from './change.ts';
@@ -19,9 +20,13 @@ export const missingFolderGuard: ChangeGuard = (state, change) =>
       (path) => isBindPath(path) && !hasTemplate(path) && !(held && bindsPath(held.spec, path)),
     );
     if (added.length === 0 || change.isRollback) return null;
-    const able = hostsMeetingConstraints(state, spec).map(({ host }) => host);
+    const able = hostsMeetingConstraints(state, spec).flatMap(({ host }) =>
+      isDrained(state, host) ? [] : host,
+    );
     const answers = (change.facts?.volumes?.folders ?? []).filter(({ host }) => able.includes(host));
     return added.map((path) => {
+      // The task waits for the host that has the data.
+      if (!isGlobal(spec) && volumeExists(state, path)) return null;
       const lacking = answers.flatMap(({ host, missing }) => (missing?.includes(path) ? host : []));
       if (lacking.length === 0 || (!isGlobal(spec) && lacking.length < answers.length)) return null;
       const where = isGlobal(spec) ? 'there' : 'on the host that is to run it';

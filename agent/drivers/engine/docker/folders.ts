@@ -119,9 +119,14 @@ async function findFolders(
     const isFile = tryOr(false, () => !statSync(path).isDirectory());
     mounts.push({ path, point: found.point, type: found.type, isFile });
   }
-  // An agent in a container does not see all folders of its host.
-  const isSure = missing.length > 0 && !(await findAgentContainer(connection, timing.callMs));
+  const isSure = missing.length > 0 && (await seesAllFolders(starter));
   return { mounts, stale, ...(isSure && { missing }) };
+}
+
+/** False if the agent reaches the engine over the network, runs in a container, or cannot tell. */
+async function seesAllFolders({ target, connection, timing }: ContainerStartContext): Promise<boolean> {
+  if (target.socketPath === undefined) return false;
+  return (await findAgentContainer(connection, timing.callMs).catch(() => undefined)) === null;
 }
 
 export function dockerBindMounts(starter: ContainerStartContext): NonNullable<Engine['folders']> {

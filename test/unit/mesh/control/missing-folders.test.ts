@@ -1,6 +1,7 @@
 /** Swarm starts no task on a missing folder, so Docker's clients get no empty one in its place (rule D6). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { ofKind } from '../findings.ts';
 import { deploying, usersMesh } from '../users.ts';
 import { mounting } from './system-folders.ts';
@@ -22,7 +23,7 @@ function twoHosts() {
     );
     return tell(deploying(null, [spec], { volumes: { found: {}, silent: [], folders }, ...more }));
   }
-  return { send, held };
+  return { send, held, tell, mesh };
 }
 
 it.each<[string, ServiceSpec, Answer[], string]>([
@@ -40,6 +41,19 @@ it.each<[string, ServiceSpec, Answer[]]>([
   ['it only reads the folder', web({}, `${PATH}:ro`), ['lacks', 'lacks']],
 ])('a service is accepted if %s', (_, spec, answers) => {
   expect(twoHosts().send(spec, answers)).toBe('');
+});
+
+it('a global service needs no folder on a drained host', () => {
+  const { send, tell, mesh } = twoHosts();
+  expect(tell({ command: 'setAvailability', host: mesh.hosts[1]!.id, availability: 'drain' })).toBe('');
+  expect(send(global, ['has', 'lacks'])).toBe('');
+});
+
+it('a service may share a folder whose data is on a host that does not answer', () => {
+  const { send, mesh } = twoHosts();
+  expect(send(mounting('api', [PATH], { host: 'h2' }), ['lacks', 'has'])).toBe('');
+  runFor(mesh, 10_000);
+  expect(send(web(), ['lacks', 'silent'])).toBe('');
 });
 
 it('a compose file creates the folder, and a Docker client may then update the service', () => {
