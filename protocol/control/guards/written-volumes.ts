@@ -5,18 +5,17 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isAnonymousMount } from '../../model/services/options/mounts.ts';
+import type { Service } from '../../model/services/read.ts';
 import type { AnonymousVolumeRecord } from '../../model/volumes/anonymous.ts';
-import { declaredAsData, mountAt, presentAnonymousVolumes } from '../../model/volumes/anonymous-data.ts';
+import { declaredAsData, mountAt, writtenAnonymousVolumes } from '../../model/volumes/anonymous-data.ts';
 import { isSameImage, mayHoldOldCode } from '../../model/volumes/inherited.ts';
 import { asksToStartFirst, cannotRunSideBySide } from '../../model/volumes/replacement.ts';
-import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
+import { type Change, type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
 
 /** Lists the written volumes of the containers that a step replaces. */
 function writtenBefore(state: State, { held, spec }: ChangeStep): AnonymousVolumeRecord[] {
   if (!held || sameValue(held.spec.TaskTemplate, spec.TaskTemplate)) return [];
-  return held.slots
-    .flatMap((slot) => presentAnonymousVolumes(state, held, slot))
-    .filter(({ isWritten }) => isWritten);
+  return writtenAnonymousVolumes(state, held);
 }
 
 function isUndecided(spec: ServiceSpec, { path }: AnonymousVolumeRecord): boolean {
@@ -28,17 +27,23 @@ function isUndecided(spec: ServiceSpec, { path }: AnonymousVolumeRecord): boolea
 const advice = (path: string, ifKept: string): string =>
   `add \`{type: volume, target: ${path}, x-shoal: {data: true}}\` to its volumes to keep these files${ifKept}, or write \`data: false\` there for a new volume at each update`;
 
+/** Swarm gives each task new anonymous volumes, so a pipeline that is written for it counts on none. */
+const isOnlyOfDocker = ({ origin }: Change, { releases }: Service): boolean =>
+  origin === 'docker' && releases.every(({ deploy }) => deploy?.kind !== 'file');
+
 export const seededVolumeGuard: ChangeGuard = (state, change) =>
-  change.renewsAnonymous
+  change.renewsAnonymous || change.isRollback
     ? []
     : faultsPerService(change, (step) => {
         const { held, spec } = step;
         if (!held || isSameImage(specImage(held.spec), specImage(spec))) return null;
+        if (isOnlyOfDocker(change, held)) return null;
+        const how = change.origin === 'docker' ? ', and deploy that file with `shoal deploy`' : '';
         return writtenBefore(state, step)
           .filter((one) => isUndecided(spec, one) && mayHoldOldCode(spec, one))
           .map(
             ({ path }) =>
-              `its tasks have written to ${path}, where the old image has files too: ${advice(path, " in place of the new image's")}`,
+              `its tasks have written to ${path}, where the old image has files too: ${advice(path, " in place of the new image's")}${how}`,
           );
       });
 

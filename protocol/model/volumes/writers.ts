@@ -10,14 +10,17 @@ import {
   ALLOW_OTHER_WRITERS_LABEL,
   CLAIM_LABEL,
   ONE_OFF_LABEL,
+  RUNS_SERVER_OF_LABEL,
   SERVICE_NAME_LABEL,
 } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
+import { isAbsent } from '../services/deferred.ts';
 import { isGlobal, isOneOff, type Service } from '../services/read.ts';
 import { fieldGroupRow } from '../services/rows.ts';
+import { borrowedVolumesOf } from './borrowed.ts';
 import { writtenVolumesOf } from './of-slot.ts';
 import { areFromOtherComposeFiles } from './sharers.ts';
 
@@ -41,6 +44,11 @@ export const allowsOtherWriters = ({ Labels }: ServiceSpec): boolean =>
  */
 const allowsOthers = (spec: ServiceSpec): boolean => allowsOtherWriters(spec) || isOneOff({ spec });
 
+export const ownAndBorrowedVolumesOf = (state: State, service: Service, slot: Slot): string[] => [
+  ...writtenVolumesOf(state, service, slot),
+  ...borrowedVolumesOf(state, service, slot),
+];
+
 /**
  * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for
  * this task. Their other writers ran beside that container, and waiting for them now would turn an update
@@ -53,13 +61,13 @@ export function soleWriterPlanOf(
   inherited: readonly string[] = [],
   anonymous: readonly string[] = [],
 ): SoleWriterPlan | undefined {
-  const volumes = [...writtenVolumesOf(state, service, slot), ...anonymous].filter(
+  const volumes = [...ownAndBorrowedVolumesOf(state, service, slot), ...anonymous].filter(
     (volume) => !inherited.includes(volume),
   );
   if (volumes.length === 0 || allowsOthers(service.spec)) return undefined;
   const { id, ownName, stack, spec } = service;
   const others = [...state.services.values()].filter(
-    (other) => other.id !== id && (other.stack === stack || other.ownName === ownName),
+    (other) => other.id !== id && !isAbsent(other) && (other.stack === stack || other.ownName === ownName),
   );
   const isOfFile = (other: Service): boolean =>
     other.stack === stack &&
@@ -75,9 +83,7 @@ export function soleWriterPlanOf(
     stack,
     image: spec.TaskTemplate.ContainerSpec.Image,
     partners: others.filter(isOfFile).map((other) => other.id),
-    living: Object.fromEntries(
-      others.filter(({ deferred }) => deferred?.pruned !== 'stopped').map((other) => [other.id, other.name]),
-    ),
+    living: Object.fromEntries(others.map((other) => [other.id, other.name])),
   };
 }
 
@@ -94,6 +100,7 @@ export const volumeWriterFromLabels = (
   service: labels[SERVICE_NAME_LABEL] ?? null,
   stack: labels[STACK_LABEL] ?? labels['com.docker.compose.project'] ?? null,
   isOneOff: labels[ONE_OFF_LABEL] !== undefined,
+  serverOf: labels[RUNS_SERVER_OF_LABEL]?.split(','),
 });
 
 export const volumeWrittenByBoth = (
@@ -103,10 +110,13 @@ export const volumeWrittenByBoth = (
 
 /**
  * True for the containers that share volumes with the task by design: other replicas, services of its file,
- * commands of `shoal run`.
+ * commands of `shoal run` other than its server.
  */
-export function mayWriteBeside(task: SoleWriterPlan, { claim, isOneOff }: VolumeWriterContainer): boolean {
-  if (claim === null) return false;
+export function mayWriteBeside(
+  task: SoleWriterPlan,
+  { claim, isOneOff, serverOf }: VolumeWriterContainer,
+): boolean {
+  if (claim === null || serverOf?.includes(task.name)) return false;
   const { slot } = splitClaimId(claim);
   const id = slotService(slot);
   return (
@@ -132,8 +142,10 @@ export function whyBlockedByWriter(
 
 function causeOf(
   task: SoleWriterPlan,
-  { container, image, claim, service, stack }: VolumeWriterContainer,
+  { container, image, claim, service, stack, serverOf }: VolumeWriterContainer,
 ): string | null {
+  if (serverOf?.includes(task.name) && service !== null)
+    return `it is a command of \`shoal run\` that runs the same server, so wait for it, or end it with \`${shoalCommand('service', 'rm', service)}\``;
   const id = claim === null ? null : slotService(splitClaimId(claim).slot);
   const living = id === null ? undefined : task.living[id];
   const isOfStack = stack !== null && stack === task.stack;

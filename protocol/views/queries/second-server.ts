@@ -3,43 +3,59 @@
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import type { OneOffOverrides } from '../../base/contract/run.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { cleanPath } from '../../base/formats/folder.ts';
 import { imageRepository } from '../../base/formats/image-name.ts';
-import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { ONE_OFF_LABEL, RUNS_SERVER_OF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
-import { checkedMountsOf } from '../../model/services/options/mounts.ts';
-import { isOneOff, type Service } from '../../model/services/read.ts';
+import { hasJobMode, isOneOff, replicasOf, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
+import { borrowedMountsOf, dataNameOf, ownMountsOf } from '../../model/volumes/borrowed.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
 
-const databaseVolumesOf = ({ TaskTemplate }: ServiceSpec): string[] =>
-  checkedMountsOf(TaskTemplate).flatMap((mount) =>
-    mount.Type !== 'tmpfs' && mount.Source && !mount.ReadOnly && isDatabasePath(cleanPath(mount.Target))
-      ? mount.Source
-      : [],
-  );
+const databaseVolumesOf = (state: State, spec: ServiceSpec): string[] =>
+  [...ownMountsOf(state, spec), ...borrowedMountsOf(state, spec)]
+    .filter(({ path }) => isDatabasePath(path))
+    .map(dataNameOf);
+
+export const writesDatabase = (state: State, spec: ServiceSpec): boolean =>
+  !allowsOtherWriters(spec) && databaseVolumesOf(state, spec).length > 0;
+
+const runsServer = ({ TaskTemplate }: ServiceSpec): boolean =>
+  TaskTemplate.ContainerSpec.Labels?.[RUNS_SERVER_OF_LABEL] !== undefined;
+
+const isLasting = (spec: ServiceSpec): boolean =>
+  !isOneOff({ spec }) && !hasJobMode(spec) && replicasOf(spec) > 0;
 
 /** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
 const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolean =>
   oneOff.Labels?.[ONE_OFF_LABEL] === ownName ||
   imageRepository(specImage(oneOff)) === imageRepository(specImage(spec));
 
-/** Lists the running databases whose files the command would write with the same program. */
+/**
+ * Lists the databases whose files the command would write with the same program. These include other commands
+ * that run a server.
+ */
 export function databasesSharedWithOneOff(
   state: State,
   oneOff: ServiceSpec,
 ): { server: Service; volume: string }[] {
-  if (allowsOtherWriters(oneOff)) return [];
-  const own = databaseVolumesOf(oneOff);
-  return [...state.services.values()].flatMap((server) => {
-    const volume = databaseVolumesOf(server.spec).find((source) => own.includes(source));
-    if (volume === undefined || isOneOff(server) || !hasSameProgram(oneOff, server)) return [];
-    return hasLiveTasks(state, server) ? { server, volume } : [];
+  const own = databaseVolumesOf(state, oneOff);
+  const writers = [...state.services.values()].flatMap((server) => {
+    const volume = databaseVolumesOf(state, server.spec).find((source) => own.includes(source));
+    return volume === undefined ? [] : { server, volume };
   });
+  // A tool that only runs on demand, beside another program that is running, is not the database's server.
+  const lasting = writers.map(({ server }) => server).filter(({ spec }) => isLasting(spec));
+  const isTool =
+    lasting.some((server) => hasLiveTasks(state, server)) &&
+    !lasting.some((server) => hasSameProgram(oneOff, server));
+  return writers.filter(
+    ({ server }) =>
+      hasSameProgram(oneOff, server) && (!isOneOff(server) || (!isTool && runsServer(server.spec))),
+  );
 }
 
 /** `ofImage` has the default commands of the server's image. */

@@ -15,6 +15,7 @@ import {
   identifyPath,
 } from '../bind-mount-ledger.ts';
 import type { Engine } from '../contract.ts';
+import { isPathMissing } from '../folders.ts';
 import { claimFromLabels, isOurContainer, type Labels } from '../owner.ts';
 import { findAgentContainer } from './detached.ts';
 import { stillRunning } from './listed.ts';
@@ -109,13 +110,23 @@ async function findFolders(
     }
   }
   const mounts: BindMountFindings['mounts'] = [];
+  const missing: string[] = [];
   for (const path of paths) {
-    const found = (await isMountResponsive(path)) && identifyPath(path);
+    if (!(await isMountResponsive(path))) continue;
+    if (isPathMissing(path)) missing.push(path);
+    const found = identifyPath(path);
     if (!found) continue;
     const isFile = tryOr(false, () => !statSync(path).isDirectory());
     mounts.push({ path, point: found.point, type: found.type, isFile });
   }
-  return { mounts, stale };
+  const isSure = missing.length > 0 && (await seesAllFolders(starter));
+  return { mounts, stale, ...(isSure && { missing }) };
+}
+
+/** False if the agent reaches the engine over the network, runs in a container, or cannot tell. */
+async function seesAllFolders({ target, connection, timing }: ContainerStartContext): Promise<boolean> {
+  if (target.socketPath === undefined) return false;
+  return (await findAgentContainer(connection, timing.callMs).catch(() => undefined)) === null;
 }
 
 export function dockerBindMounts(starter: ContainerStartContext): NonNullable<Engine['folders']> {
