@@ -1,6 +1,6 @@
 /**
- * Removing a service opens nothing: the access rule that a command has given it is on its domain again
- * whenever its stack serves that, until somebody says `public` (rule E22).
+ * Removing a service opens nothing: its access rule is on its domain again whenever its stack serves that,
+ * until somebody says `public` (rule E22).
  */
 import { expect, it } from 'vitest';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
@@ -25,11 +25,13 @@ it.each(SEEDS)('a rule outlasts its service, seed %i', (seed) => {
   // A name that two services share cannot get the rule as a whole.
   give(deploying('blog', [site('blog_web', 'a.test/blog', 'public')]));
   let [name, rule] = ['shop_web', 'open'];
+  const isByLabel = seed % 2 === 0;
   deploy(site(name, 'a.test'));
   for (let step = 0; step < 4; step++) {
     if (step === 0 || randomBelow(random, 2) === 0) {
       const access = pick(random, step === 0 ? [ONLY, 'staff'] : [ONLY, 'staff', 'public']);
-      give({ command: 'expose', service: name, routes: [], access });
+      if (isByLabel) deploy(site(name, 'a.test', access));
+      else give({ command: 'expose', service: name, routes: [], access });
       rule = access === 'public' ? 'open' : access;
     }
     pick(random, [
@@ -79,4 +81,28 @@ it('a public service gets the name only with consent, and its other names stay o
   deploy(site('shop_docs', 'b.test'));
   expect(deploy(site('shop_docs', 'a.test, b.test'))).toContain('would serve a.test to everybody');
   expect(served()).toEqual(['b.test open']);
+});
+
+it('a name whose rule was deleted too opens only with consent, and then stays open', () => {
+  const { deploy, tell, served } = withRules();
+  const web = site('shop_web', 'a.test');
+  deploy(site('shop_web', 'a.test', 'staff'));
+  tell({ command: 'removeStack', stack: 'shop' });
+  tell({ command: 'removeObject', type: 'access-rule', name: 'staff' });
+  expect(deploy(web)).toContain('would serve a.test to everybody');
+  expect(tell(deploying('shop', [web], { confirm: 'all' }))).toBe('');
+  expect(deploy(site('shop_web', 'a.test, a.test/api'))).toBe('');
+  expect(served()).toEqual(['a.test/api open', 'a.test open']);
+});
+
+it('a private service that a public one has replaced leaves no rule', () => {
+  const { mesh, deploy, tell, served } = withRules();
+  deploy(site('shop_old', 'a.test', 'staff'));
+  runFor(mesh, 30_000);
+  const web = site('shop_web', 'a.test', 'public');
+  expect(tell(deploying('shop', [web], { prune: true, confirm: 'all' }))).toBe('');
+  runFor(mesh, 60_000);
+  deploy(spec('shop_web'));
+  runFor(mesh, 30_000);
+  expect([deploy(site('shop_web', 'a.test')), served()]).toEqual(['', ['a.test open']]);
 });

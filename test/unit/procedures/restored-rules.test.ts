@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { accessRuleText } from '../../../protocol/base/formats/access.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
@@ -88,6 +89,15 @@ describe.each<[string, Way]>([
     await restore(mesh, file);
     await mesh.deploy('crm', [APP, docs]);
     expect(visit(mesh, 'a.test/admin')).toEqual(['staff']);
+  });
+
+  it('keeps a rule that a label has set', async () => {
+    const mesh = await crmMesh(APP);
+    const file = await mesh.save();
+    await mesh.deploy('crm', [site('app', 'a.test:80', 'staff')]);
+    await mesh.remove();
+    await restore(mesh, file);
+    expect(visit(mesh, 'a.test')).toEqual(['staff']);
   });
 
   it('keeps the rule of a domain that a command has added', async () => {
@@ -202,6 +212,36 @@ it('`--overwrite` gives no private name to a public service, until its fix is ru
   await mesh.order('POST /access', { name: 'staff', domains: ['a.test'] });
   await mesh.restore('crm', { overwrite: true });
   expect(visit(mesh, 'a.test/admin', 'b.test')).toEqual(['staff', 'page']);
+});
+
+it.each<[string, (mesh: Awaited<ReturnType<typeof crmMesh>>, file: object) => Promise<unknown>]>([
+  ['a deploy', async () => undefined],
+  ['a deploy, and a file that still has it', (mesh, file) => mesh.order('POST /restore', file)],
+])('`--overwrite` forgets the rule of a name that was made public by %s', async (_, meddle) => {
+  const mesh = await crmMesh(site('app', 'a.test:80/shop'));
+  await mesh.save();
+  await mesh.deploy('crm', [APP]);
+  await mesh.expose('c.test:80', ONLY);
+  await mesh.remove();
+  const file = asFile(await mesh.order<StateBackup>('GET /backup'));
+  await mesh.deploy('crm', [site('app', 'a.test:80', 'public')]);
+  await meddle(mesh, file);
+  await mesh.deploy('crm', [site('app')]);
+  await mesh.restore('crm', { overwrite: true });
+  expect(accessRuleText([...mesh.state().services.values()][0]!.spec)).toBeUndefined();
+});
+
+it('`--overwrite` locks no public name that the backup has beside a private one', async () => {
+  const docs = site('docs', 'b.test:80');
+  const mesh = await crmMesh(site('app', 'a.test:80, b.test:80'));
+  await mesh.save();
+  await mesh.deploy('crm', [APP, docs]);
+  await mesh.expose('c.test:80', ONLY);
+  await mesh.remove();
+  await mesh.deploy('crm', [docs]);
+  const refusal = await mesh.restore('crm', { overwrite: true }).catch(String);
+  expect(visit(mesh, 'a.test/admin', 'b.test/admin')).toEqual(['nothing', 'page']);
+  expect(refusal).toContain('`shoal access set RULE --domain a.test`');
 });
 
 const NO_PORT = 'crm_app comes back without its port 8080/tcp, which would bypass an access rule';

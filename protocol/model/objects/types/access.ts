@@ -57,8 +57,8 @@ export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
 };
 
 /**
- * The access rules that commands gave to the removed services of one stack, by route (rule E22). It has the
- * name of the stack, or of a service without one.
+ * The access rules of the removed services of one stack, by route (rule E22). It has the name of the stack,
+ * or of a service without one.
  */
 export const keptRulesType: ObjectType<{ route: string; service: string; rule: string }[]> = {
   type: 'kept-rules',

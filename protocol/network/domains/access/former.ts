@@ -1,19 +1,24 @@
 /**
- * Remembers the access rule that a command gave a removed service, for the next service of its stack on that
- * name (rule E22).
+ * Remembers the access rule of a removed service for the next service of its stack on that name, until that
+ * name is public (rule E22).
  */
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { accessRuleText, domainAccessLabelOf } from '../../../base/formats/access.ts';
+import {
+  accessRuleFromText,
+  accessRuleOf,
+  accessRuleText,
+  domainAccessLabelOf,
+} from '../../../base/formats/access.ts';
 import { DOMAIN_ACCESS_LABEL, EFFECTIVE_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import { type DomainRoute, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
 import { readIfValid } from '../../../base/wire/shape.ts';
-import { deleteObject, loadObject, saveObject } from '../../../model/objects/store.ts';
+import { deleteObject, loadObject, objectsNamed, saveObject } from '../../../model/objects/store.ts';
 import type { ObjectValueOf } from '../../../model/objects/type.ts';
-import { keptRulesType } from '../../../model/objects/types/access.ts';
+import { accessRuleType, keptRulesType } from '../../../model/objects/types/access.ts';
 import { isAbsent } from '../../../model/services/deferred.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { declaredRoutes, routesFromCompose, routesOf } from '../../../model/services/routes.ts';
@@ -28,52 +33,77 @@ const ownerOf = (spec: ServiceSpec): string => spec.Labels?.[STACK_LABEL] ?? spe
 const isMeant = (kept: KeptRule, { Name }: ServiceSpec, route: DomainRoute): boolean =>
   kept.route === routeKey(route) || (kept.service === Name && kept.route.split('/')[0] === route.name);
 
-const hasRuleOfCommand = (spec: ServiceSpec): boolean =>
-  accessRuleText(spec) !== undefined && domainAccessLabelOf(spec) === undefined;
+const isMeantForAny = (kept: KeptRule, specs: readonly ServiceSpec[]): boolean =>
+  specs.some((spec) => declaredRoutes(spec).some((route) => isMeant(kept, spec, route)));
+
+const isPublic = (spec: ServiceSpec): boolean => accessRuleText(spec) === undefined;
+
+const presentSpecsOf = (state: State, owner: string, removed: readonly Service[] = []): ServiceSpec[] =>
+  [...state.services.values()]
+    .filter(
+      (one) => !isAbsent(one) && ownerOf(one.spec) === owner && removed.every(({ id }) => id !== one.id),
+    )
+    .map(({ spec }) => spec);
 
 /** Lists the routes that the compose file defines, but whose access rule was set by `shoal domain add`. */
 export const routesProtectedByCommand = ({ spec }: { spec: ServiceSpec }): DomainRoute[] =>
-  hasRuleOfCommand(spec) ? routesFromCompose(spec) : [];
+  !isPublic(spec) && domainAccessLabelOf(spec) === undefined ? routesFromCompose(spec) : [];
 
 /** The routes of `shoal domain add` count too, since a restore brings them back. */
 function rulesToKeep(state: State, spec: ServiceSpec): KeptRule[] {
-  const rule = accessRuleText(spec) ?? '';
-  return (hasRuleOfCommand(spec) ? declaredRoutes(spec) : [])
-    .filter(({ name }) => !hasDomainRule(state, name))
+  const rule = accessRuleText(spec);
+  if (rule === undefined) return [];
+  return declaredRoutes(spec)
+    .filter(({ name }) => !hasDomainRule(state, name, accessRuleOf(spec)?.rule))
     .map((route) => ({ route: routeKey(route), service: spec.Name, rule }));
 }
 
-/** Replaces what was kept for the routes of these services, so a route that has become public stays so. */
+/** Stores these rules, except those of the routes that `present` serves to everybody. */
+function storeRules(state: State, owner: string, rules: KeptRule[], present: ServiceSpec[]): Failure | null {
+  const open = present.filter(isPublic);
+  const left = rules.filter((kept) => !isMeantForAny(kept, open));
+  if (left.length > 0) return saveObject(state, keptRulesType, owner, left);
+  deleteObject(state, keptRulesType, owner);
+  return null;
+}
+
+/** Replaces what was kept for the routes of these services. */
 export function keepAccessRules(state: State, removed: readonly Service[]): void {
   for (const [owner, specs] of Map.groupBy(
     removed.map(({ spec }) => spec),
     ownerOf,
   )) {
-    const isOutdated = (kept: KeptRule): boolean =>
-      specs.some((spec) => declaredRoutes(spec).some((route) => isMeant(kept, spec, route)));
-    const others = (loadObject(state, keptRulesType, owner) ?? []).filter((kept) => !isOutdated(kept));
-    const all = [...others, ...specs.flatMap((spec) => rulesToKeep(state, spec))];
-    if (all.length > 0) saveObject(state, keptRulesType, owner, all);
-    else deleteObject(state, keptRulesType, owner);
+    const held = loadObject(state, keptRulesType, owner) ?? [];
+    const others = held.filter((kept) => !isMeantForAny(kept, specs));
+    const added = specs.flatMap((spec) => rulesToKeep(state, spec));
+    storeRules(state, owner, [...others, ...added], presentSpecsOf(state, owner, removed));
+  }
+}
+
+/** Forgets the rules of the routes that these services now serve to everybody. */
+export function endKeptRules(state: State, written: readonly ServiceSpec[]): void {
+  for (const [owner, specs] of Map.groupBy(written, ownerOf)) {
+    const held = loadObject(state, keptRulesType, owner);
+    if (held) storeRules(state, owner, held, specs);
   }
 }
 
 /** Stores the record of a backup. What is kept here stays. */
 export function restoreKeptRules(state: State, owner: string, value: unknown): Failure | null {
+  const saved = readIfValid(keptRulesType.shape, value, '');
+  if (!saved) return saveObject<unknown>(state, keptRulesType, owner, value);
   const held = loadObject(state, keptRulesType, owner) ?? [];
-  const added = readIfValid(keptRulesType.shape, value, '')?.filter(({ route }) =>
-    held.every((kept) => kept.route !== route),
-  );
-  return saveObject<unknown>(state, keptRulesType, owner, added ? [...held, ...added] : value);
+  const added = saved.filter(({ route }) => held.every((kept) => kept.route !== route));
+  return storeRules(state, owner, [...held, ...added], presentSpecsOf(state, owner));
 }
+
+const routeKeysOf = (specs: readonly ServiceSpec[]): string[] => specs.flatMap(routesOf).map(routeKey);
 
 /** Lists the kept rules for the routes that come back to their stack. */
 export function keptRulesOfRoutes(state: State, spec: ServiceSpec): KeptRule[] {
   const all = loadObject(state, keptRulesType, ownerOf(spec));
   if (!all) return [];
-  const served = [...state.services.values()]
-    .filter((one) => !isAbsent(one) && ownerOf(one.spec) === ownerOf(spec))
-    .flatMap((one) => routesOf(one.spec).map(routeKey));
+  const served = routeKeysOf(presentSpecsOf(state, ownerOf(spec)));
   const added = declaredRoutes(spec).filter((route) => !served.includes(routeKey(route)));
   return all.filter((kept) => added.some((route) => isMeant(kept, spec, route)));
 }
@@ -82,14 +112,22 @@ export function keptRulesOfRoutes(state: State, spec: ServiceSpec): KeptRule[] {
 export const keptRuleFor = (state: State, spec: ServiceSpec): KeptRule | undefined =>
   domainAccessLabelOf(spec) === undefined ? keptRulesOfRoutes(state, spec)[0] : undefined;
 
-export const servesDomains = (held: Service | undefined): boolean =>
-  held !== undefined && !isAbsent(held) && routesOf(held.spec).length > 0;
+/**
+ * A rule covers all domains of its service. So a service does not get one unasked if it already has domains,
+ * or takes over a public one.
+ */
+export function takesKeptRule(state: State, held: Service | undefined, spec: ServiceSpec): boolean {
+  if (held && !isAbsent(held) && routesOf(held.spec).length > 0) return false;
+  const open = routeKeysOf(presentSpecsOf(state, ownerOf(spec)).filter(isPublic));
+  return !declaredRoutes(spec).some((route) => open.includes(routeKey(route)));
+}
 
-/** A rule covers all domains of its service, so one that already has some does not get it unasked. */
+/** If the rule itself has been deleted since, the deploy asks. */
 export function withKeptRule(state: State, held: Service | undefined, given: ServiceSpec): ServiceSpec {
-  const kept =
-    servesDomains(held) || accessRuleText(given) !== undefined ? undefined : keptRuleFor(state, given);
-  return kept ? withSpecLabels(given, { [EFFECTIVE_ACCESS_LABEL]: kept.rule }) : given;
+  const kept = isPublic(given) && keptRuleFor(state, given);
+  if (!kept || !takesKeptRule(state, held, given)) return given;
+  const exists = objectsNamed(state, accessRuleType, accessRuleFromText(kept.rule)?.rule ?? '').length > 0;
+  return exists ? withSpecLabels(given, { [EFFECTIVE_ACCESS_LABEL]: kept.rule }) : given;
 }
 
 export function keptRuleNotes(state: State, spec: ServiceSpec): string[] {

@@ -11,7 +11,7 @@ import { portKey, withoutIngressPorts } from '../../../model/services/published.
 import { portsOf, type Service } from '../../../model/services/read.ts';
 import { routedPorts } from '../../../model/services/routes.ts';
 import { servedPorts, servedReleases } from '../served.ts';
-import { keptRuleNotes, keptRulesOfRoutes, servesDomains } from './former.ts';
+import { keptRuleNotes, keptRulesOfRoutes, takesKeptRule } from './former.ts';
 import { portsUnderDomainRules } from './names.ts';
 
 /** Removes these ports, even if they open only on the task's host. */
@@ -32,8 +32,8 @@ export function withPresentRules(
   held: Service | undefined,
   saved: ServiceSpec,
 ): { spec: ServiceSpec; notes: string[] } {
-  const isDecided = servesDomains(held) || (held && accessRuleText(held.spec) !== undefined);
-  const rule = isDecided ? undefined : keptRulesOfRoutes(state, saved)[0]?.rule;
+  const [kept] = held && accessRuleText(held.spec) !== undefined ? [] : keptRulesOfRoutes(state, saved);
+  const rule = kept && takesKeptRule(state, held, saved) ? kept.rule : undefined;
   const Labels = rule && rule !== accessRuleText(saved) && { [EFFECTIVE_ACCESS_LABEL]: rule };
   const spec = Labels
     ? withEffectiveAccessRule(undefined, copyAccessRule({ Labels }, saved), false)

@@ -1,14 +1,17 @@
 /** What an admin has given a stack stays granted to it, and nothing else does (rule A10). */
 
 import { expect, it } from 'vitest';
+import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { GrantKind } from '../../../../protocol/base/contract/users.ts';
+import { accessRuleText } from '../../../../protocol/base/formats/access.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { listGrants } from '../../../../protocol/control/users/grants.ts';
 import { loadObject } from '../../../../protocol/model/objects/store.ts';
 import { stackGrantsType } from '../../../../protocol/model/objects/types/stack-grants.ts';
+import { readService } from '../../../../protocol/model/services/read.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { ofKind } from '../findings.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
@@ -36,7 +39,13 @@ function scene(...services: ServiceSpec[]) {
   must({ command: 'setFile', file: content('mail_key'), stack: null });
   if (services.length > 0) must(shop(...services));
   runFor(world.mesh, 15_000);
-  return { ...world, must };
+  /** Tells which rule a file without one would get. */
+  const ruleAfter = (command: Command) => {
+    const state = copyState(world.state());
+    const [result] = executeCommand(state, command as never) as DeployResult[];
+    return accessRuleText(readService(state.table, result!.id)!.spec);
+  };
+  return { ...world, must, ruleAfter };
 }
 
 it('a deployer undoes a revert by a deploy or a rollback, and gives the secret to a new service', () => {
@@ -63,10 +72,10 @@ it.each([
 
 it.each(['staff', 'staff, except /health'])('a domain comes back only with its rule: %s', (rule) => {
   const withRule = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
-  const { must, tried } = scene(withRule(rule));
+  const { must, tried, ruleAfter } = scene(withRule(rule));
   must(REMOVAL, CI);
   must(order('grant', 'shop', 'domain', 'shop.test'));
-  expect(tried(shop(web({}, DOMAIN)))).toContain(`without the label \`shoal.access: ${rule}\``);
+  expect(ruleAfter(shop(web({}, DOMAIN)))).toBe(rule);
   for (const text of ['public', 'staff, except /admin'])
     expect(tried(shop(withRule(text)))).toContain('may not');
   expect(tried(shop(withRule(rule)))).toBe('');
@@ -74,7 +83,7 @@ it.each(['staff', 'staff, except /health'])('a domain comes back only with its r
 
 it.each(['a deployer', 'an admin'])('a domain that %s has made private does not come back open', (who) => {
   const withRule = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
-  const { must, tell, tried } = scene(web({}, DOMAIN));
+  const { must, tell, tried, ruleAfter } = scene(web({}, DOMAIN));
   if (who === 'a deployer') must(shop(withRule('staff')), CI);
   else {
     must(shop(withRule('staff')));
@@ -82,6 +91,9 @@ it.each(['a deployer', 'an admin'])('a domain that %s has made private does not 
     must(order('grant', 'shop', 'domain', 'shop.test'));
   }
   must(REMOVAL, CI);
+  expect(ruleAfter(shop(web({}, DOMAIN)))).toBe('staff');
+  // After a removal by 0.8, only the grant has the rule.
+  must({ command: 'removeObject', type: 'kept-rules', name: 'shop' });
   expect(tried(shop(web({}, DOMAIN)))).toContain('`shoal.access: staff`: add that label');
   expect(tell(shop(web({}, DOMAIN)))).toMatch(ofKind('access-rules', 'shop.test', 'lose'));
   expect(tried(shop(withRule('staff')))).toBe('');
