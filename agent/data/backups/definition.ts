@@ -9,6 +9,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { storedFileTitle } from '../../../protocol/base/formats/files.ts';
 import { digestOf } from '../../../protocol/base/formats/image-name.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import { privateRouteText } from '../../../protocol/control/guards/restored-path.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { allFileVersions, type FileVersion } from '../../../protocol/model/objects/files/versions.ts';
@@ -25,7 +26,8 @@ import {
   servicesUsingVolume,
   volumeSources,
 } from '../../../protocol/model/volumes/of-slot.ts';
-import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
+import { domainAccessRulesOf, routesUnder } from '../../../protocol/network/domains/access/names.ts';
+import { routesAndRules } from '../../../protocol/network/domains/access/ruled-routes.ts';
 import { savesFormerVersion, specToBackUp } from '../../../protocol/views/backups/version.ts';
 import { isServiceDown } from '../../../protocol/views/problems/service-down.ts';
 import {
@@ -53,6 +55,8 @@ type Definition = Omit<StateBackup, 'rows' | 'keys'> & {
   isEncrypted: boolean;
   expires?: true;
   failing?: string[];
+  /** the private routes of other stacks at this stack's names (rule E17) */
+  privateAbove?: string[];
 };
 
 const ASK_MS = 15_000;
@@ -91,6 +95,7 @@ export function stackDefinition(state: State, stack: string): Definition {
   const fallbacks = services.flatMap((one) => fallbackWithOtherMounts(state, one) ?? []);
   const fallbackSources = fallbacks.flatMap(({ spec }) => volumeSources(spec));
   const failing = failingServices(state, services);
+  const privateAbove = privateRoutesAbove(state, stack, specs);
   return {
     mesh: state.identity.mesh,
     host: hostName(state, state.self),
@@ -109,8 +114,14 @@ export function stackDefinition(state: State, stack: string): Definition {
     isEncrypted: loadObject(state, encryptionType, ENCRYPTION_OBJECT_NAME)?.isOn ?? false,
     ...(loadObject(state, stackVolumesAndExpiryType, stack)?.expiry && { expires: true }),
     ...(failing.length > 0 && { failing }),
+    ...(privateAbove.length > 0 && { privateAbove }),
   };
 }
+
+const privateRoutesAbove = (state: State, stack: string, own: ServiceSpec[]): string[] =>
+  routesAndRules([...state.services.values()].flatMap((one) => (one.stack === stack ? [] : one.spec)))
+    .filter(({ name, lock }) => lock && own.some((spec) => routesUnder(name, spec).length > 0))
+    .map(privateRouteText);
 
 /** Names the services that are down in the version that is saved. A restore does not run jobs again. */
 const failingServices = (state: State, services: Service[]): string[] =>

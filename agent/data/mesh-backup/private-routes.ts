@@ -4,9 +4,11 @@ import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { RestoreScope } from '../../../protocol/base/contract/backup.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import { privateRoutesOfGrants } from '../../../protocol/control/guards/opened-paths.ts';
-import { privateRouteText } from '../../../protocol/control/guards/restored-path.ts';
+import { privateRouteText, rulesBypassedOnHost } from '../../../protocol/control/guards/restored-path.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
+import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
 import { stackGrantsType } from '../../../protocol/model/objects/types/stack-grants.ts';
+import type { DomainAccessRule } from '../../../protocol/network/domains/access/names.ts';
 import { routesAndRules } from '../../../protocol/network/domains/access/ruled-routes.ts';
 import type { ParsedStateBackup } from './request.ts';
 
@@ -19,12 +21,20 @@ export function objectsInBackup<Value>({ objects = [] }: BackupContents, wanted:
   });
 }
 
-export function privateRoutesIn(backup: BackupContents): string[] {
+export const accessRulesIn = (contents: BackupContents): DomainAccessRule[] =>
+  objectsInBackup(contents, domainRuleType).map(({ name, value }) => ({ ...value, domain: name, stamp: 0 }));
+
+export function privateRoutesIn(backup: BackupContents & Pick<ParsedStateBackup, 'privateAbove'>): string[] {
   const served = routesAndRules(backup.services.map(({ spec }) => spec)).filter(({ lock }) => lock);
   const grants = objectsInBackup(backup, stackGrantsType).flatMap(({ name: stack, value }) =>
     value.grants.map((grant) => ({ ...grant, stack })),
   );
-  return [...served, ...privateRoutesOfGrants(grants)].map(privateRouteText);
+  const rules = accessRulesIn(backup);
+  return [
+    ...[...served, ...privateRoutesOfGrants(grants)].map(privateRouteText),
+    ...backup.services.flatMap(({ spec }) => rulesBypassedOnHost(rules, spec)).map(({ text }) => text),
+    ...(backup.privateAbove ?? []),
+  ];
 }
 
 export const restoreScopeOf = (stored: ParsedStateBackup, removes: string[] = []): RestoreScope => ({

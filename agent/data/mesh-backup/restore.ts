@@ -4,6 +4,7 @@
  */
 import type { HostInfo, StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { isNotRestored } from '../../../protocol/base/words/restore.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -45,9 +46,11 @@ async function withWaits(
   });
 }
 
+/** `ruleNotesOf` tells a dry run how newer access rules change a service. */
 export function beginStateRestore(
   request: RouteRequest,
   routes: LocalApi,
+  ruleNotesOf: (spec: ServiceSpec) => string[] = () => [],
 ): PlannedOperation<ApiAnswer<StateRestoreItem[]>> {
   const { backup, dryRun, overwrite, force, hosts, users } = parseStateRestore(request.body);
   return {
@@ -73,6 +76,9 @@ export function beginStateRestore(
         cancelled.throwIfAborted();
         if (!dryRun) report({ progress: [`restoring ${type} ${name}`] });
       });
+      for (const one of dryRun ? results : [])
+        if (one.type === 'service' && (one.action === 'create' || one.action === 'update'))
+          one.detail = ruleNotesOf(stored.services[one.at]!.spec).join('; ') || one.detail;
       return { data: await withWaits(routes, stored, results, present), ...(kept && { kept }) };
     },
   };

@@ -30,6 +30,7 @@ const definitionShape = backupFileShape.extend({
   isEncrypted: z.boolean().default(false),
   expires: z.boolean().optional(),
   failing: z.array(z.string()).optional(),
+  privateAbove: z.array(z.string()).optional(),
 });
 
 export interface SavedStack {

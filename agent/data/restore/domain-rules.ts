@@ -10,16 +10,12 @@ import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { domainRuleType, publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
 import {
   accessRulesCovering,
-  type DomainAccessRule,
   domainCovers,
   nonRedirectRoutes,
 } from '../../../protocol/network/domains/access/names.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { accessRuleDomain, type RestoreChange } from '../mesh-backup/change.ts';
-import { type BackupContents, objectsInBackup } from '../mesh-backup/private-routes.ts';
-
-const accessRulesIn = (contents: BackupContents): DomainAccessRule[] =>
-  objectsInBackup(contents, domainRuleType).map(({ name, value }) => ({ ...value, domain: name, stamp: 0 }));
+import { accessRulesIn, type BackupContents, objectsInBackup } from '../mesh-backup/private-routes.ts';
 
 const namesIn = (services: BackupContents['services']): string[] => [
   ...new Set(services.flatMap(({ spec }) => nonRedirectRoutes(spec).map(({ name }) => name))),

@@ -3,6 +3,7 @@
  */
 
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { meshUserType } from '../../../protocol/model/objects/types/user.ts';
@@ -41,6 +42,8 @@ export interface MeshRestorePlan {
   settings: RestoreChange[];
   services: RestoreChange[];
   skipped: RepoRestoreItem[];
+  /** all services to create */
+  specs: ServiceSpec[];
 }
 
 function wholeOf({ mesh, whole }: FoundMeshBackup): ParsedStateBackup {
@@ -167,5 +170,5 @@ export async function planMeshRestore(
   const skipped = changes
     .filter((change) => isSkipped(change, rest))
     .map((change): RepoRestoreItem => ({ ...toRepoRestoreItem(change), result: 'skipped' }));
-  return { stacks, steps, whole, rest, settings, services, skipped };
+  return { stacks, steps, whole, rest, settings, services, skipped, specs };
 }

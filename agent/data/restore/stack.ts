@@ -9,6 +9,7 @@ import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { backupPausesOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
+import { presentRuleNotes } from '../../../protocol/network/domains/access/restored.ts';
 import { newerValueWarnings } from '../../../protocol/views/queries/newer-values.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { appendToError } from '../../between/operations/operation.ts';
@@ -198,6 +199,7 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
     const images = await restoreImages(work, backup);
     const replaced = await restoreReleaseIfWaiting(work, whole);
     notes.push(...(replaced?.notes ?? []));
+    if (dryRun && !replaced) notes.push(...member.loop.read((state) => presentRuleNotes(state, specs)));
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
     const added = present.filter(({ Name }) => definition.stored.services.every(({ name }) => name !== Name));

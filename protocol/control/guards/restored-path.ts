@@ -9,8 +9,14 @@ import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { shoalCommand } from '../../base/text/shell-word.ts';
 import { serviceNamed } from '../../model/services/find.ts';
+import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import { keptRulesOfRoutes } from '../../network/domains/access/former.ts';
-import { hasDomainRule } from '../../network/domains/access/names.ts';
+import {
+  type DomainAccessRule,
+  domainAccessRules,
+  hasDomainRule,
+  routesUnder,
+} from '../../network/domains/access/names.ts';
 import { withPresentRules } from '../../network/domains/access/restored.ts';
 import { bypassablePaths, routesAndRules } from '../../network/domains/access/ruled-routes.ts';
 import { type Change, type ChangeGuard, specsAfterChange } from './change.ts';
@@ -20,6 +26,36 @@ import { unclosedPrivatePaths } from './private-path.ts';
 /** The form of a route in `RestoreScope`. */
 export const privateRouteText = (route: FormerRoute): string =>
   `${routeKey(route)} ${route.lock ? formatAccessRule(route.lock) : ''}`;
+
+/**
+ * Lists the rules of domains that visitors get round, since the service is on the host's network. `text` is
+ * the form in `RestoreScope`.
+ */
+export const rulesBypassedOnHost = (rules: readonly DomainAccessRule[], spec: ServiceSpec | undefined) =>
+  spec && isOnHostNetwork(spec)
+    ? rules
+        .filter(({ domain }) => routesUnder(domain, spec).length > 0)
+        .map(({ domain, rule }) => ({ domain, rule, text: `${spec.Name} bypasses ${domain} ${rule}` }))
+    : [];
+
+/** A bypass that exists now, or that the backup has together with its rule, is no news. */
+function hostNetworkFaults(state: State, { services, scope }: Change): Failure[] {
+  const rules = domainAccessRules(state);
+  return services.flatMap(({ held, spec }) => {
+    const old = [
+      ...rulesBypassedOnHost(rules, held?.spec).map(({ text }) => text),
+      ...(scope?.privateRoutes ?? []),
+    ];
+    return rulesBypassedOnHost(rules, spec)
+      .filter(({ text }) => !old.includes(text))
+      .map(({ domain, rule }) =>
+        failure(
+          'NOT_ALLOWED',
+          `${spec.Name} has network_mode: host in the backup, which bypasses the access rule of ${domain}: choose a later backup, or first open that domain with \`${shoalCommand('access', 'set', rule, '--rm-domain', domain)}\``,
+        ),
+      );
+  });
+}
 
 /** Lists the addresses that would newly lead round a route that is private now. */
 function newBypasses(state: State, change: Change) {
@@ -51,13 +87,14 @@ export const restoredPathGuard: ChangeGuard = (state, given) => {
   const opened = [...unclosedPrivatePaths(state, change), ...newBypasses(state, change)].filter(
     ({ former }) => !onlyCreates || !privateRoutes.includes(privateRouteText(former)),
   );
-  return [...opened.map(({ path }) => path), ...keptRoutesOpened(state, change)].map((path) => {
+  const ofPaths = [...opened.map(({ path }) => path), ...keptRoutesOpened(state, change)].map((path) => {
     const protect = shoalCommand('access', 'set', 'RULE', '--domain', domainOf(path));
     return failure(
       'NOT_ALLOWED',
       `the backup would open private pages at ${path} to everybody: first protect that domain with \`${protect}\`, or remove the private route`,
     );
   });
+  return [...ofPaths, ...hostNetworkFaults(state, change)];
 };
 
 /** Lets the agent ask before it stops or replaces anything. */

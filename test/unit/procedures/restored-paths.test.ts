@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { privateRoutesIn } from '../../../agent/data/mesh-backup/private-routes.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { NETWORK_MODE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { deploying, spec, usersMesh } from '../mesh/users.ts';
@@ -119,7 +120,7 @@ it('`--overwrite` counts the removal of the private service that a domain would 
   expect(mesh.running()).toEqual(['crm_app v1']);
 });
 
-it('a whole mesh comes back with an open stack below the private name of another, but that stack alone does not', async () => {
+it('an open stack comes back below the private name of another, unless that is newer than the backup', async () => {
   const { mesh, deploy } = await crmMesh();
   await deploy('admin', crmSite('admin_app', '*.a.test:80', 'staff'));
   await deploy('www', crmSite('www_app', 'www.a.test:80', undefined, ['www_data']));
@@ -128,8 +129,46 @@ it('a whole mesh comes back with an open stack below the private name of another
   await fresh.restoreAll();
   expect(fresh.running()).toEqual(['admin_app v1', 'www_app v1']);
   await mesh.order('DELETE /stacks/:stack', undefined, { stack: 'www' });
+  await mesh.restore('www', { from, keepData: true });
+  expect(mesh.running()).toEqual(['admin_app v1', 'www_app v1']);
+  await mesh.order('DELETE /stacks/:stack', undefined, { stack: 'www' });
+  await deploy('admin', crmSite('admin_app', '*.a.test:80', 'staff, except /health'));
   const refusal = await mesh.restore('www', { from, keepData: true }).catch(String);
   expect(refusal).toContain('would open private pages at www.a.test');
+});
+
+function onHostNetwork(spec: ServiceSpec): ServiceSpec {
+  const copy = structuredClone(spec);
+  const { ContainerSpec } = copy.TaskTemplate;
+  ContainerSpec.Labels = { ...ContainerSpec.Labels, [NETWORK_MODE_LABEL]: 'host' };
+  return copy;
+}
+
+it("a service on the host's network does not come back under a newer rule of its name", async () => {
+  const { mesh, put, deploy } = await crmMesh();
+  const app = crmSite('crm_app', 'a.test:80', undefined, ['crm_data']);
+  await deploy('crm', onHostNetwork(app));
+  await mesh.backUp(MESH_BACKUP_NAME);
+  await deploy('crm', app);
+  put('domain-rule', 'a.test', { rule: 'staff', except: [] });
+  const fix = /network_mode: host.*`shoal access set staff --rm-domain a\.test`/;
+  await expect(mesh.restore('crm', { overwrite: true })).rejects.toThrow(fix);
+  expect(mesh.running()).toEqual(['crm_app v1']);
+  await mesh.order('DELETE /stacks/:stack', undefined, { stack: 'crm' });
+  await expect(mesh.restore('crm', { from, keepData: true })).rejects.toThrow(fix);
+  await mesh.order('POST /access', { name: 'staff', removeDomains: ['a.test'] });
+  await mesh.restore('crm', { from, keepData: true });
+  expect(mesh.running()).toEqual(['crm_app v1']);
+});
+
+it("a service that was on the host's network under the rule of its name comes back", async () => {
+  const { mesh, put, deploy } = await crmMesh();
+  await deploy('crm', onHostNetwork(crmSite('crm_app', 'a.test:80', undefined, ['crm_data'])));
+  put('domain-rule', 'a.test', { rule: 'staff', except: [] });
+  await mesh.backUp(MESH_BACKUP_NAME);
+  const fresh = await successorOf(mesh, 1);
+  await fresh.restoreAll();
+  expect(fresh.running()).toEqual(['crm_app v1']);
 });
 
 it('`--overwrite` changes nothing if it would remove the service of a private path, until its fix is run', async () => {

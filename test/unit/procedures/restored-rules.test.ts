@@ -67,13 +67,16 @@ async function crmMesh(...services: ServiceSpec[]) {
   };
 }
 
-type Way = (mesh: Mesh, file: object) => Promise<unknown>;
+type Way = (mesh: Mesh, file: object, dryRun?: boolean) => Promise<unknown>;
 
 describe.each<[string, Way]>([
-  ['the stack', (mesh) => mesh.restore('crm', { from, keepData: true })],
-  ['the whole mesh', (mesh) => mesh.restoreAll()],
-  ['a file', (mesh, file) => mesh.order('POST /restore', file)],
-  ['a file with `--overwrite`', (mesh, file) => mesh.order('POST /restore', { ...file, overwrite: true })],
+  ['the stack', (mesh, _, dryRun) => mesh.restore('crm', { from, keepData: true, dryRun })],
+  ['the whole mesh', (mesh, _, dryRun) => mesh.restoreAll({ dryRun })],
+  ['a file', (mesh, file, dryRun) => mesh.order('POST /restore', { ...file, dryRun })],
+  [
+    'a file with `--overwrite`',
+    (mesh, file, dryRun) => mesh.order('POST /restore', { ...file, dryRun, overwrite: true }),
+  ],
 ])('after `stack rm`, the restore of %s', (_, restore) => {
   it.each([undefined, 'public', 'office, only /x'])('keeps a rule that was %s then', async (access) => {
     const docs = site('docs', 'b.test:80');
@@ -118,9 +121,9 @@ describe.each<[string, Way]>([
     await mesh.deploy('crm', [APP]);
     await mesh.expose('c.test:80', rule);
     await mesh.remove();
-    const answer = JSON.stringify(await restore(mesh, file));
+    for (const dryRun of [true, false])
+      expect(JSON.stringify(await restore(mesh, file, dryRun))).toContain('without its port 8080/tcp');
     expect([visit(mesh, 'a.test/admin'), openPorts(mesh)]).toEqual([['staff'], [8025]]);
-    expect(answer).toContain('without its port 8080/tcp');
   });
 
   it('keeps a rule that the kept rules in the backup lack', async () => {

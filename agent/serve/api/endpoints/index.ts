@@ -5,6 +5,7 @@
 
 import type { ApiRouteWith } from '../../../../protocol/base/contract/routes.ts';
 import { unfinishedUpgradeFailure } from '../../../../protocol/control/commands/during-upgrade.ts';
+import { presentRuleNotes } from '../../../../protocol/network/domains/access/restored.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import type { CloneStepContext } from '../../../data/clone/steps.ts';
 import { beginStateRestore } from '../../../data/mesh-backup/restore.ts';
@@ -137,7 +138,9 @@ export const OPERATION_HANDLERS = {
   'POST /repository/list': (request) => beginRepositoryListing(memberOf(request), request),
   'POST /restore': (request) => {
     orFail(readState(request, unfinishedUpgradeFailure));
-    return beginStateRestore(request, localApiFor(API_HANDLERS, request));
+    return beginStateRestore(request, localApiFor(API_HANDLERS, request), (spec) =>
+      readState(request, (state) => presentRuleNotes(state, [spec])),
+    );
   },
   'POST /stacks/:stack/restore': (request) =>
     beginStackRestore(memberOf(request), request, localApiFor(API_HANDLERS, request)),

@@ -7,6 +7,7 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { copyAccessRule, withRuleKeptByRestore } from '../../../model/services/copied-rule.ts';
 import { withEffectiveAccessRule } from '../../../model/services/effective-rule.ts';
+import { serviceNamed } from '../../../model/services/find.ts';
 import { portKey, withoutIngressPorts } from '../../../model/services/published.ts';
 import { portsOf, type Service } from '../../../model/services/read.ts';
 import { routedPorts } from '../../../model/services/routes.ts';
@@ -52,3 +53,7 @@ export function withPresentRules(
     notes: [...(Labels ? keptRuleNotes(state, spec) : []), ...ofPorts],
   };
 }
+
+/** Tells a dry run what the deploy of these services would say about newer rules. */
+export const presentRuleNotes = (state: State, specs: readonly ServiceSpec[]): string[] =>
+  specs.flatMap((spec) => withPresentRules(state, serviceNamed(state, spec.Name), spec).notes);
