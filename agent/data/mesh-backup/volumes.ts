@@ -2,7 +2,7 @@
 
 import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { isRemoteVolumeDriver } from '../../../protocol/base/formats/folder.ts';
+import { isBindPath, isPathWithin, isRemoteVolumeDriver } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { fillSlotTemplate, hasTemplate } from '../../../protocol/base/formats/templates.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
@@ -60,11 +60,17 @@ export const firstMountedVolume = (spec: ServiceSpec, volumes: Iterable<string>)
   return [...volumes].find((name) => sources.some((source) => isOfSource(source, name)));
 };
 
-export const declaresVolume = (spec: ServiceSpec, volume: string): boolean =>
+const declaresVolume = (spec: ServiceSpec, volume: string): boolean =>
   mountsOf(spec).some(({ source, isDeclared }) => isDeclared && isOfSource(source, volume));
 
 export const writesVolume = (spec: ServiceSpec, volume: string): boolean =>
   mountsOf(spec).some(({ source, isWritten }) => isWritten && isOfSource(source, volume));
+
+/** A folder inside a bind mount counts too. */
+export const writesInto = (spec: ServiceSpec, volume: string): boolean =>
+  writesVolume(spec, volume) ||
+  (isBindPath(volume) &&
+    mountsOf(spec).some(({ source, isWritten }) => isWritten && isPathWithin(source, volume)));
 
 export const writesFileServer = (spec: ServiceSpec): boolean =>
   mountsOf(spec).some(

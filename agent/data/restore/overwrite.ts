@@ -26,7 +26,7 @@ import { appendToError } from '../../between/operations/operation.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { submitCommand } from '../../loop/core.ts';
 import { restoreScopeOf } from '../mesh-backup/private-routes.ts';
-import { declaresVolume, writesVolume } from '../mesh-backup/volumes.ts';
+import { writesInto } from '../mesh-backup/volumes.ts';
 import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
 import { mapSavedSpecs, type SavedStack } from './definition.ts';
 import { refuseFailingRelease } from './failing.ts';
@@ -64,13 +64,13 @@ function specToRestore(state: State, { stack, stored }: SavedStack, saved: Servi
  * Throws if another stack writes one of the volumes. The confirmation names only this stack, so no other may
  * lose its writes unnoticed.
  */
-function refuseShared({ member }: RestoreRun, { stack, stored, saved }: SavedStack): void {
+function refuseShared({ member }: RestoreRun, { stack, saved }: SavedStack): void {
   const others = member.loop.read(({ services }) =>
     [...services.values()].filter((one) => one.stack !== stack && !isStopped(one)),
   );
   for (const volume of saved) {
-    const writer = others.find(({ spec }) => writesVolume(spec, volume));
-    if (writer && !stored.services.some(({ spec }) => declaresVolume(spec, volume)))
+    const writer = others.find(({ spec }) => writesInto(spec, volume));
+    if (writer)
       throw new ApiError(
         'BAD_REQUEST',
         `${writer.name} writes ${volume} too, and would lose its writes: to accept that, run \`${shoalCommand('stop', writer.name)}\` first`,

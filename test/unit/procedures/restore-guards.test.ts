@@ -156,6 +156,20 @@ it("an overwrite takes no other stack's writes back", async () => {
   expect(mesh.read()).toEqual(['second', 'second']);
 });
 
+it.each([
+  ['a volume that the stack declares', 'a_data', 'a_data'],
+  ['a folder inside its own', '/data', '/data/uploads'],
+])('an overwrite takes no writes back that another stack has made to %s', async (_, own, other) => {
+  const mesh = await withCrm();
+  const [mine, theirs] = [own, other].map((one) => (one.startsWith('/') ? mesh.root + one : one));
+  await mesh.deploy('a', [service('a_app', 'v1', [mine!])]);
+  await mesh.backUp('a');
+  await mesh.deploy('b', [service('b_app', 'v1', [theirs!]), service('b_view', 'v1', [`${theirs}:ro`])]);
+  await expect(mesh.restore('a', { overwrite: true })).rejects.toThrow('`shoal stop b_app`');
+  await mesh.order('POST /stop', { names: ['b_app'] });
+  await mesh.restore('a', { overwrite: true });
+});
+
 it('a minority gives a fenced volume no older data, until its primary is removed', async () => {
   const mesh = await withCrm(3);
   await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'], {}, standbyLabels({ crm_db: FENCED }))]);
