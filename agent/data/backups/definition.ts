@@ -57,6 +57,8 @@ type Definition = Omit<StateBackup, 'rows' | 'keys'> & {
   failing?: string[];
   /** the private routes of other stacks at this stack's names (rule E17) */
   privateAbove?: string[];
+  /** the names of all stacks, so that a restore leaves out removed ones */
+  meshStacks: string[];
 };
 
 const ASK_MS = 15_000;
@@ -113,6 +115,7 @@ export function stackDefinition(state: State, stack: string): Definition {
     ...(objects.length > 0 && { objects }),
     isEncrypted: loadObject(state, encryptionType, ENCRYPTION_OBJECT_NAME)?.isOn ?? false,
     ...(loadObject(state, stackVolumesAndExpiryType, stack)?.expiry && { expires: true }),
+    meshStacks: [...new Set([...state.services.values()].flatMap((one) => one.stack ?? []))].sort(),
     ...(failing.length > 0 && { failing }),
     ...(privateAbove.length > 0 && { privateAbove }),
   };

@@ -30,6 +30,7 @@ const definitionShape = backupFileShape.extend({
   isEncrypted: z.boolean().default(false),
   expires: z.boolean().optional(),
   failing: z.array(z.string()).optional(),
+  meshStacks: z.array(z.string()).optional(),
   privateAbove: z.array(z.string()).optional(),
 });
 
@@ -43,6 +44,8 @@ export interface SavedStack {
   expires?: boolean | undefined;
   /** the services that did not work in their saved version */
   failing?: string[] | undefined;
+  /** all stacks that its mesh had at the time */
+  meshStacks?: string[] | undefined;
 }
 
 export const currentHosts = async (routes: LocalApi) =>
@@ -56,7 +59,7 @@ export function readSavedStack(manifest: BackupManifest, borrowedAt = Number.POS
       'BAD_REQUEST',
       `this version of shoal cannot read the services in the backup of ${manifest.name}: restore it with the version that wrote it`,
     );
-  const { isEncrypted, expires, failing, volumes: known = [], ...rest } = data;
+  const { isEncrypted, expires, failing, meshStacks, volumes: known = [], ...rest } = data;
   const saved = manifest.volumes.map(({ name }) => name);
   const volumes = [
     ...manifest.volumes.map(({ name, host: hostName }) => {
@@ -78,6 +81,7 @@ export function readSavedStack(manifest: BackupManifest, borrowedAt = Number.POS
     isEncrypted,
     expires,
     failing,
+    meshStacks,
   };
 }
 

@@ -12,7 +12,7 @@ import { isServiceWorking } from '../../../protocol/views/problems/service-down.
 import { ApiError } from '../../base/api-error.ts';
 import { writesVolume } from '../mesh-backup/volumes.ts';
 import type { SavedStack } from './definition.ts';
-import { toIsoSecond } from './find.ts';
+import { toIsoSecond } from './seconds.ts';
 import type { StackBackup } from './steps.ts';
 
 /** `items` are those of the restore's plan. */

@@ -1,5 +1,6 @@
 /** Reads all that one mesh has saved in a repository, and in the repositories that it names (rule D37). */
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { ResticSnapshot } from '../backups/layout.ts';
@@ -8,12 +9,12 @@ import { readSavedStack } from './definition.ts';
 import {
   chooseBackup,
   type FoundBackup,
-  floorToSecond,
   hasMeshBackup,
   refuseFutureBackups,
   snapshotsInRepo,
-  toIsoSecond,
 } from './find.ts';
+import { withoutRivals } from './rivals.ts';
+import { floorToSecond, toIsoSecond } from './seconds.ts';
 import type { RestoreRun, StackBackup } from './steps.ts';
 
 interface Subject {
@@ -45,6 +46,23 @@ function subjectsOf(from: ResticRepo, own: readonly ResticSnapshot[], whole: Mes
   return [...new Map(all.map((one) => [`${one.kind} ${one.name}`, one])).values()];
 }
 
+/** Without the mesh's own backup, the newest backup of a stack tells which others still existed. */
+function leaveOutRemoved(found: FoundMeshBackup, all: readonly ResticSnapshot[], from: ResticRepo): void {
+  const witness = found.stacks.toSorted((a, b) => a.manifest.at - b.manifest.at).at(-1);
+  const existing = witness?.definition.meshStacks;
+  if (!witness || !existing) return;
+  const isRemoved = ({ name, kind }: { name: string; kind: string }): boolean =>
+    kind === 'stack' &&
+    !existing.includes(name) &&
+    !all.some((one) => one.mesh === found.mesh && one.name === name && one.at > witness.manifest.at);
+  for (const { name } of [...found.stacks.map(({ manifest }) => manifest), ...found.unread].filter(isRemoved))
+    found.notes.push(
+      `${name} had been removed, and is left out: \`${shoalCommand('restore', name, '--from', from.to)}\` brings it back`,
+    );
+  found.stacks = found.stacks.filter(({ manifest }) => !isRemoved(manifest));
+  found.unread = found.unread.filter((one) => !isRemoved(one));
+}
+
 /** An empty or partly saved mesh must not hide the complete one before it. */
 function refuseHiding(all: readonly ResticSnapshot[], hasStacks: boolean, hasSettings: boolean): void {
   const newest = all.at(-1)!;
@@ -68,7 +86,7 @@ export async function findMeshBackup(
   const all = (await snapshotsInRepo(member, from, cancelled)).filter(({ isManifest }) => isManifest);
   if (!Number.isFinite(atMs)) refuseFutureBackups(all, Date.now());
   const early = all.filter(({ at }) => floorToSecond(at) <= atMs);
-  const mesh = early.at(-1)?.mesh;
+  const mesh = withoutRivals(early, member.identity.mesh, { atMs, asks: true }).at(-1)?.mesh;
   if (mesh === undefined) {
     const why = all[0]
       ? `no backup before ${toIsoSecond(all[0].at)}: choose a later time`
@@ -115,6 +133,7 @@ export async function findMeshBackup(
     await read(subject).catch((error) => found.unread.push({ ...subject, why: firstLineOf(error) }));
     cancelled.throwIfAborted();
   }
+  if (!whole) leaveOutRemoved(found, early, from);
   const other = early.findLast((one) => one.mesh !== mesh);
   if (other)
     found.notes.push(

@@ -27,6 +27,8 @@ import {
   savedRewindsOf,
 } from '../backups/layout.ts';
 import type { RestoreSource } from './data.ts';
+import { withoutRivals } from './rivals.ts';
+import { floorToSecond, toIsoSecond } from './seconds.ts';
 import type { RestoreContext } from './write.ts';
 
 export type ManifestVolume = BackupManifest['volumes'][number];
@@ -34,11 +36,6 @@ export type ManifestVolume = BackupManifest['volumes'][number];
 export interface FoundBackup extends RestoreSource {
   manifest: BackupManifest;
 }
-
-/** Commands show whole seconds, and a time that somebody has copied from them must choose the same backup. */
-export const toIsoSecond = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
-
-export const floorToSecond = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
 /**
  * Throws a one-line error if the dates cannot tell which backup is the newest. `all` has the oldest first.
@@ -52,6 +49,9 @@ export function refuseFutureBackups(all: readonly Pick<ResticSnapshot, 'at'>[], 
     `a backup is dated in the future, so it may not be the newest: restore it with --at ${toIsoSecond(ahead.at)}, or the last one before now with --at ${toIsoSecond(past.at)}`,
   );
 }
+
+/** `asks`: a person can repeat the command with a time. */
+type Asking = { asks?: boolean };
 
 interface Chosen {
   manifest: BackupManifest;
@@ -282,7 +282,7 @@ function noBackup(
 export async function findStackBackup(
   member: RestoreContext,
   stack: string,
-  { from, atMs }: BackupSelector,
+  { from, atMs, asks }: BackupSelector & Asking,
   signal: AbortSignal,
 ): Promise<FoundBackup & Chosen & { foreign: ResticSnapshot | undefined }> {
   const subject = `the stack ${stack}`;
@@ -292,7 +292,7 @@ export async function findStackBackup(
   const own = all.filter((one) => one.isManifest && isOwn(one));
   const chosen = await chooseBackup(
     member,
-    own.map((one) => ({ ...one, repository })),
+    withoutRivals(own, member.identity.mesh, { atMs, asks }).map((one) => ({ ...one, repository })),
     { atMs, from },
     signal,
   );
@@ -331,7 +331,7 @@ function holding(all: readonly ResticSnapshot[], volume: string): ResticSnapshot
 export async function findVolumeBackup(
   member: RestoreContext,
   volume: string,
-  { from, atMs }: BackupSelector,
+  { from, atMs, asks }: BackupSelector & Asking,
   signal: AbortSignal,
 ): Promise<FoundBackup & { saved: ManifestVolume; unread: string[]; notes: string[] }> {
   const covers = (plan: BackupPlan, state: State): boolean =>
@@ -354,7 +354,8 @@ export async function findVolumeBackup(
       holding(all, volume).map((one) => ({ ...one, repository, isOfMesh: hasMeshBackup(all) })),
     )
     .sort((a, b) => a.at - b.at);
-  const chosen = await chooseBackup(member, own, { atMs, from, of: volume }, signal);
+  const ofOneMesh = withoutRivals(own, member.identity.mesh, { atMs, asks });
+  const chosen = await chooseBackup(member, ofOneMesh, { atMs, from, of: volume }, signal);
   const addresses = repositories.map(({ to }) => to).join(' with ');
   if (!chosen)
     throw (

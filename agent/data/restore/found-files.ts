@@ -12,7 +12,8 @@ import { ApiError } from '../../base/api-error.ts';
 import { answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import { lastVolumeWriteCall } from '../volumes/last-write.ts';
-import { type ManifestVolume, toIsoSecond } from './find.ts';
+import type { ManifestVolume } from './find.ts';
+import { toIsoSecond } from './seconds.ts';
 import type { RestoreContext } from './write.ts';
 
 /** A host reads the time of every file. */

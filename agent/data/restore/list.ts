@@ -7,7 +7,8 @@ import { validateBody } from '../../features/inputs/body.ts';
 import { refuseOnWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
 import { resticRepoShape } from '../backups/request.ts';
-import { snapshotsInRepo, toIsoSecond } from './find.ts';
+import { snapshotsInRepo } from './find.ts';
+import { toIsoSecond } from './seconds.ts';
 import type { RestoreContext } from './write.ts';
 
 export function beginRepositoryListing(

@@ -30,9 +30,9 @@ import { writesInto } from '../mesh-backup/volumes.ts';
 import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
 import { mapSavedSpecs, type SavedStack } from './definition.ts';
 import { refuseFailingRelease } from './failing.ts';
-import { toIsoSecond } from './find.ts';
 import { withPresentProtection } from './protection.ts';
 import { restoreRelease } from './release.ts';
+import { toIsoSecond } from './seconds.ts';
 import {
   planRestoreSteps,
   type RestoreRun,

@@ -36,12 +36,13 @@ import {
   stackExpiryNotes,
   withoutPrunedServices,
 } from './definition.ts';
-import { findStackBackup, toIsoSecond } from './find.ts';
+import { findStackBackup } from './find.ts';
 import { renewBackups } from './given-up.ts';
 import { revertStackToBackup } from './overwrite.ts';
 import { withPresentProtection } from './protection.ts';
 import { stoppedForRehearsal } from './rehearsal.ts';
 import { restoreReleaseIfWaiting } from './release.ts';
+import { toIsoSecond } from './seconds.ts';
 import {
   incompleteRestoreFailure,
   newerDataNotes,
@@ -88,9 +89,11 @@ export function beginStackRestore(
     shortfall: incompleteRestoreFailure,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${stack}` });
-      const found = await findStackBackup(member, stack, options, cancelled).catch((error) => {
-        throw cancelled.aborted ? appendToError(error, `${stack} is unchanged`) : error;
-      });
+      const found = await findStackBackup(member, stack, { ...options, asks: true }, cancelled).catch(
+        (error) => {
+          throw cancelled.aborted ? appendToError(error, `${stack} is unchanged`) : error;
+        },
+      );
       const definition = readSavedStack(found.manifest, found.borrowedAt);
       definition.stored = withRenamedHosts(definition.stored, options.hosts, await currentHosts(routes));
       if (

@@ -38,8 +38,9 @@ import {
 } from './data.ts';
 import type { SavedStack } from './definition.ts';
 import { fillVolume, loadImageFromBackup, type VolumeFill } from './fill.ts';
-import { type FoundBackup, type ManifestVolume, toIsoSecond } from './find.ts';
+import type { FoundBackup, ManifestVolume } from './find.ts';
 import { type ExistingFiles, existingFilesError } from './found-files.ts';
+import { toIsoSecond } from './seconds.ts';
 import type { RestoreContext } from './write.ts';
 
 export interface RestoreRun {

@@ -27,9 +27,10 @@ import {
   warnOfRestore,
 } from './data.ts';
 import { fillVolume } from './fill.ts';
-import { findVolumeBackup, toIsoSecond } from './find.ts';
+import { findVolumeBackup } from './find.ts';
 import { type ExistingFiles, existingFilesError } from './found-files.ts';
 import { renewBackups } from './given-up.ts';
+import { toIsoSecond } from './seconds.ts';
 import type { RestoreContext } from './write.ts';
 
 const restoreBody = backupChoiceShape.extend({
@@ -53,7 +54,7 @@ export function beginVolumeRestore(
     isCancellable: true,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${original}` });
-      const found = await findVolumeBackup(member, original, choice, cancelled);
+      const found = await findVolumeBackup(member, original, { ...choice, asks: true }, cancelled);
       const { repository, isOfMesh, saved, unread } = found;
       const wanted = { name: volume, hostName: saved.host, repository, isOfMesh };
       const plan = await planVolumeFills(member, [], [wanted]);

@@ -56,7 +56,8 @@ export async function restoreStack(context: Context, stack: string, options: Sta
     const moment = plan.dataAt ?? plan.at;
     const question = `Stop ${stack}, and take its data and services back to ${moment}? The current data is set aside.`;
     if (!(await ask(context, `takes ${stack} back to ${moment}`, question))) return EXIT.failed;
-    choice.atMs = Date.parse(plan.at);
+    // The time of the data also tells apart two meshes that began a backup in the same second.
+    if (choice.atMs !== Date.parse(moment)) choice.atMs = Date.parse(plan.at);
   }
   const answer = await send(dryRun);
   const { services, ...data } = answer.data;
