@@ -11,6 +11,8 @@ import { type FileUse, fileUses } from '../../../protocol/model/files/uses.ts';
 import { readFileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { FILES_API_TYPES, OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
 import { loadObjects } from '../../../protocol/model/objects/store.ts';
+import type { ObjectType } from '../../../protocol/model/objects/type.ts';
+import { meshBackupType } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { specToBackUp } from '../../../protocol/views/backups/version.ts';
 import {
   hostsForBackup,
@@ -19,12 +21,17 @@ import {
   volumesForBackup,
 } from '../../../protocol/views/queries/backup.ts';
 import { listStoredFiles } from '../../../protocol/views/queries/files.ts';
+import {
+  lastInviteRotation,
+  ROTATED_ROLES,
+  ROTATION_IN_BACKUP,
+} from '../../../protocol/views/swarm/rotation.ts';
 import { VERSION } from '../../base/system/version.ts';
 import { toFileInBackup } from '../../features/inputs/file-input.ts';
 
 /** `isWithKeys`: with the content of secrets and of other sealed objects */
 export function desiredStateOf(state: State, isWithKeys: boolean) {
-  const objects = objectsToBackUp(state, isWithKeys);
+  const objects = [...objectsToBackUp(state, isWithKeys), ...rotationsOf(state)];
   const former = new Map([...state.services.values()].map((one) => [one.name, specToBackUp(state, one)]));
   const formerUses = [...former.values()].flatMap((spec) => (spec ? fileUses(spec) : []));
   return {
@@ -41,19 +48,34 @@ export function desiredStateOf(state: State, isWithKeys: boolean) {
   };
 }
 
+const contentOf = (value: unknown): string => Buffer.from(encode(value)).toString('base64');
+
+const objectsOfType = (state: State, type: ObjectType, isWithKeys: boolean): ObjectInBackup[] =>
+  loadObjects(state, type).map(({ name, value, stamp }) => {
+    const isShown = value !== null && (isWithKeys || !type.sealedFor);
+    return { type: type.type, name, content: isShown ? contentOf(value) : null, stamp };
+  });
+
 /** Lists the objects of the types that have no key of their own in a backup. */
 export const objectsToBackUp = (state: State, isWithKeys: boolean): ObjectInBackup[] =>
   OBJECT_TYPES.filter(({ isInBackups, format }) => isInBackups && !format).flatMap((type) =>
-    loadObjects(state, type).map(({ name, value, stamp }) => {
-      const isShown = value !== null && (isWithKeys || !type.sealedFor);
-      return {
-        type: type.type,
-        name,
-        content: isShown ? Buffer.from(encode(value)).toString('base64') : null,
-        stamp,
-      };
-    }),
+    objectsOfType(state, type, isWithKeys),
   );
+
+const rotationsOf = (state: State): ObjectInBackup[] =>
+  ROTATED_ROLES.map((name) => ({
+    type: ROTATION_IN_BACKUP,
+    name,
+    content: contentOf(true),
+    stamp: lastInviteRotation(state, name),
+  })).filter(({ stamp }) => stamp > 0);
+
+/** A file also names the mesh's repository, so that its restore can ask for it. */
+export function stateForFile(state: State, isWithKeys: boolean) {
+  const all = desiredStateOf(state, isWithKeys);
+  const objects = [...(all.objects ?? []), ...objectsOfType(state, meshBackupType, false)];
+  return { ...all, ...(objects.length > 0 && { objects }) };
+}
 
 /**
  * Lists the newest version of each file. After a stopped update, lists the configs from before that update

@@ -43,7 +43,9 @@ export const planRestoreChanges = (
   const hosts = byName(stored.hosts).map((at) => hostChange(stored, at, held, present, policy));
   const files = (stored.files ?? []).map((_, at) => planConfigOrSecretRestore(stored, at, held, policy));
   const networks = (stored.networks ?? []).map((_, at) => planNetworkRestore(stored, at, held));
-  const objects = (stored.objects ?? []).map((_, at) => planObjectRestore(stored, at, held, policy));
+  const objects = (stored.objects ?? []).flatMap(
+    (_, at) => planObjectRestore(stored, at, held, policy) ?? [],
+  );
   const { early = [], late = [] } = Object.groupBy(objects, (one) =>
     followsServices(one) ? 'late' : 'early',
   );

@@ -11,6 +11,10 @@ import { latestEntry } from '../../rows/records/table.ts';
 import { writeAtCommandStamp } from '../../rows/records/write.ts';
 import type { HostRole, MeshCertificate } from '../../rows/trust/certificate.ts';
 
+/** A backup lists each rotation like an object of this type, which has the name of its role. */
+export const ROTATION_IN_BACKUP = 'invite-rotation';
+export const ROTATED_ROLES: readonly HostRole[] = ['operator', 'worker'];
+
 const groupOf = (role: HostRole): string => labelGroup(`${INVITE_ROTATION_LABEL_PREFIX}${role}`);
 
 /** The stamp of the last rotation, or 0. */

@@ -9,7 +9,7 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { decode } from '../../../../protocol/base/wire/codec.ts';
 import { encodeRow } from '../../../../protocol/gossip/validate.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { desiredStateOf } from '../../../data/backups/desired-state.ts';
+import { stateForFile } from '../../../data/backups/desired-state.ts';
 import type { VolumeContext } from '../../../data/volumes/call-volumes.ts';
 import { locateVolume } from '../../../data/volumes/locate.ts';
 import { labelsBodyShape, validateBody } from '../../../features/inputs/body.ts';
@@ -30,7 +30,7 @@ export const stateBackupEndpoints = {
     const { loop } = memberOf(request);
     const isWithKeys = request.query.get('keys') === 'true';
     const data: StateBackup = {
-      ...loop.read((state) => desiredStateOf(state, isWithKeys)),
+      ...loop.read((state) => stateForFile(state, isWithKeys)),
       host: request.host.name,
       rows: loop.read(rowsOf),
       keys: isWithKeys ? request.host.keyFiles() : null,

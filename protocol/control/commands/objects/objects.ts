@@ -17,6 +17,7 @@ import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
 import { meshUserType } from '../../../model/objects/types/user.ts';
 import { isFailure, notFound } from '../../../model/services/find.ts';
 import { restoreKeptRules } from '../../../network/domains/access/former.ts';
+import { ROTATED_ROLES, ROTATION_IN_BACKUP, rotateInvites } from '../../../views/swarm/rotation.ts';
 import { restoreGrants } from '../../users/record-grants.ts';
 import { forgetEncryption, setEncryption } from './encryption.ts';
 
@@ -36,6 +37,11 @@ export function putObject(state: State, command: Extract<Command, { command: 'pu
   if (command.type === encryptionType.type) return setEncryption(state, command.name, command.value);
   if (command.type === stackGrantsType.type) return restoreGrants(state, command.name, command.value);
   if (command.type === keptRulesType.type) return restoreKeptRules(state, command.name, command.value);
+  const rotated = command.type === ROTATION_IN_BACKUP && ROTATED_ROLES.find((role) => role === command.name);
+  if (rotated) {
+    rotateInvites(state, rotated);
+    return null;
+  }
   const type = findType(command.type);
   const refusal = isFailure(type) ? type : saveObject(state, type, command.name, command.value);
   if (!refusal && type === meshUserType)

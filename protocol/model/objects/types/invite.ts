@@ -44,5 +44,6 @@ export const inviteListType: ObjectType<InviteRecord[]> = {
 export const revokedInviteType: ObjectType<{ expiresAt: number }> = {
   ...COMMON,
   type: 'removed-invite',
+  isInBackups: true,
   shape: object({ expiresAt: integer() }),
 };

@@ -1,6 +1,6 @@
 /**
- * The repository of the whole mesh. No file of `shoal backup` has these objects, so restoring one starts no
- * backup into it.
+ * The repository of the whole mesh. A file of `shoal backup` has only its settings, and restoring one starts
+ * no backup into it.
  */
 import type { MeshBackupSettings, ResticRepo } from '../../../base/contract/backups.ts';
 import { flag, integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
