@@ -4,6 +4,13 @@
  */
 import { expect, it } from 'vitest';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { copyState } from '../../protocol/control/commands/copy-state.ts';
+import { loadObjects } from '../../protocol/model/objects/store.ts';
+import { keptRulesType, MAX_STACKS_WITH_KEPT_LABELS } from '../../protocol/model/objects/types/access.ts';
+import type { Service } from '../../protocol/model/services/read.ts';
+import { beginCommandWrites } from '../../protocol/model/services/write.ts';
+import { keepAccessRules } from '../../protocol/network/domains/access/former.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { pick } from '../../sim/run/event.ts';
 import { site, withRules } from '../unit/mesh/network/with-rules.ts';
@@ -105,4 +112,30 @@ it('a private service that a public one has replaced leaves no rule', () => {
   deploy(spec('shop_web'));
   runFor(mesh, 30_000);
   expect([deploy(site('shop_web', 'a.test')), served()]).toEqual(['', ['a.test open']]);
+});
+
+const keptIn = (state: State): string[] => loadObjects(state, keptRulesType).map(({ name }) => name);
+
+it('a preview leaves no record of the rule in its file', () => {
+  const { state, tell } = withRules();
+  expect(tell(deploying('pr-1', [site('pr-1_web', 'a.test', 'staff')], { expiresMs: 86_400_000 }))).toBe('');
+  expect(tell({ command: 'removeStack', stack: 'pr-1' })).toBe('');
+  expect(keptIn(state())).toEqual([]);
+});
+
+it("only the newest records of labels' rules are kept, but all of commands", () => {
+  const { state, tell, deploy } = withRules();
+  deploy(site('shop_web', 'a.test'));
+  tell({ command: 'expose', service: 'shop_web', routes: [], access: ONLY });
+  tell({ command: 'removeStack', stack: 'shop' });
+  const copy = copyState(state());
+  for (let at = 0; at <= MAX_STACKS_WITH_KEPT_LABELS; at++) {
+    const stack = `pr-${at}`;
+    beginCommandWrites(copy);
+    const removed = { id: stack, spec: site(stack, `${stack}.test`, 'staff') };
+    keepAccessRules(copy, [removed as Service]);
+  }
+  const kept = keptIn(copy);
+  expect(kept).toHaveLength(MAX_STACKS_WITH_KEPT_LABELS + 1);
+  expect(['shop', 'pr-0', 'pr-1'].map((name) => kept.includes(name))).toEqual([true, false, true]);
 });

@@ -56,13 +56,20 @@ export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
   most: 200,
 };
 
+/** Pipelines may create and remove any number of stacks, and all objects share one row (rule W1). */
+export const MAX_STACKS_WITH_KEPT_LABELS = 200;
+
+export type KeptRule = { route: string; service: string; rule: string; isOfLabel?: boolean | undefined };
+
 /**
  * The access rules of the removed services of one stack, by route (rule E22). It has the name of the stack,
  * or of a service without one.
  */
-export const keptRulesType: ObjectType<{ route: string; service: string; rule: string }[]> = {
+export const keptRulesType: ObjectType<KeptRule[]> = {
   type: 'kept-rules',
-  shape: list(object({ route: text(4_096), service: text(), rule: text(100_000) })),
+  shape: list(
+    object({ route: text(4_096), service: text(), rule: text(100_000), isOfLabel: optional(flag) }),
+  ),
   names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,

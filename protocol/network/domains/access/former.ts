@@ -16,16 +16,25 @@ import { type DomainRoute, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
 import { readIfValid } from '../../../base/wire/shape.ts';
-import { deleteObject, loadObject, objectsNamed, saveObject } from '../../../model/objects/store.ts';
-import type { ObjectValueOf } from '../../../model/objects/type.ts';
-import { accessRuleType, keptRulesType } from '../../../model/objects/types/access.ts';
+import {
+  deleteObject,
+  loadObject,
+  loadObjects,
+  objectsNamed,
+  saveObject,
+} from '../../../model/objects/store.ts';
+import {
+  accessRuleType,
+  type KeptRule,
+  keptRulesType,
+  MAX_STACKS_WITH_KEPT_LABELS,
+} from '../../../model/objects/types/access.ts';
+import { stackVolumesAndExpiryType } from '../../../model/objects/types/stack-volumes.ts';
 import { isAbsent } from '../../../model/services/deferred.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { declaredRoutes, routesFromCompose, routesOf } from '../../../model/services/routes.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { hasDomainRule } from './names.ts';
-
-type KeptRule = ObjectValueOf<typeof keptRulesType>[number];
 
 const ownerOf = (spec: ServiceSpec): string => spec.Labels?.[STACK_LABEL] ?? spec.Name;
 
@@ -49,13 +58,18 @@ const presentSpecsOf = (state: State, owner: string, removed: readonly Service[]
 export const routesProtectedByCommand = ({ spec }: { spec: ServiceSpec }): DomainRoute[] =>
   !isPublic(spec) && domainAccessLabelOf(spec) === undefined ? routesFromCompose(spec) : [];
 
-/** The routes of `shoal domain add` count too, since a restore brings them back. */
+/**
+ * The routes of `shoal domain add` count too, since a restore brings them back. The label of a stack that
+ * expires ends with it.
+ */
 function rulesToKeep(state: State, spec: ServiceSpec): KeptRule[] {
   const rule = accessRuleText(spec);
+  const isOfLabel = domainAccessLabelOf(spec) !== undefined;
   if (rule === undefined) return [];
+  if (isOfLabel && loadObject(state, stackVolumesAndExpiryType, ownerOf(spec))?.expiry) return [];
   return declaredRoutes(spec)
     .filter(({ name }) => !hasDomainRule(state, name, accessRuleOf(spec)?.rule))
-    .map((route) => ({ route: routeKey(route), service: spec.Name, rule }));
+    .map((route) => ({ route: routeKey(route), service: spec.Name, rule, ...(isOfLabel && { isOfLabel }) }));
 }
 
 /** Stores these rules, except those of the routes that `present` serves to everybody. */
@@ -65,6 +79,14 @@ function storeRules(state: State, owner: string, rules: KeptRule[], present: Ser
   if (left.length > 0) return saveObject(state, keptRulesType, owner, left);
   deleteObject(state, keptRulesType, owner);
   return null;
+}
+
+function forgetOldestLabels(state: State): void {
+  const newestFirst = loadObjects(state, keptRulesType)
+    .filter(({ value }) => value?.every(({ isOfLabel }) => isOfLabel))
+    .sort((a, b) => b.stamp - a.stamp);
+  for (const { name } of newestFirst.slice(MAX_STACKS_WITH_KEPT_LABELS))
+    deleteObject(state, keptRulesType, name);
 }
 
 /** Replaces what was kept for the routes of these services. */
@@ -77,6 +99,7 @@ export function keepAccessRules(state: State, removed: readonly Service[]): void
     const others = held.filter((kept) => !isMeantForAny(kept, specs));
     const added = specs.flatMap((spec) => rulesToKeep(state, spec));
     storeRules(state, owner, [...others, ...added], presentSpecsOf(state, owner, removed));
+    if (added.length > 0) forgetOldestLabels(state);
   }
 }
 
