@@ -12,6 +12,30 @@ const lastMomentOf = ({ at, dataAt = at }: ResticSnapshot): number => Math.max(a
 const firstTimeOf = (all: readonly ResticSnapshot[], { mesh, at }: ResticSnapshot): number =>
   all.find((one) => one.mesh === mesh)?.at ?? at;
 
+const secondsOf = (one: ResticSnapshot): number[] => [lastMomentOf(one), one.at].map(floorToSecond);
+
+/** Finds the backup that has begun or ended in this second. This mesh comes first, then the oldest one. */
+function namedBy(all: readonly ResticSnapshot[], atMs: number, self: string): ResticSnapshot | undefined {
+  const named = all.filter((one) => secondsOf(one).includes(atMs));
+  return (
+    named.findLast(({ mesh }) => mesh === self) ??
+    named.sort((a, b) => firstTimeOf(all, b) - firstTimeOf(all, a)).at(-1)
+  );
+}
+
+/**
+ * Offers the newest time that chooses this mesh. A copy has the schedule of its original, so their backups
+ * often share a second.
+ */
+function offerOf(all: readonly ResticSnapshot[], mesh: string, self: string, whose: string): string[] {
+  const time = all
+    .filter((one) => one.mesh === mesh)
+    .reverse()
+    .flatMap(secondsOf)
+    .find((second) => namedBy(all, second, self)?.mesh === mesh);
+  return time === undefined ? [] : [`--at ${toIsoSecond(time)} for ${whose}`];
+}
+
 /** Finds the newest backup of this mesh, or else of one that went on after the mesh of `newest` had begun. */
 function rivalOf(all: readonly ResticSnapshot[], newest: ResticSnapshot, self: string) {
   if (newest.mesh === self) return undefined;
@@ -33,18 +57,19 @@ export function withoutRivals<One extends ResticSnapshot>(
   { atMs = Number.POSITIVE_INFINITY, asks = false }: { atMs?: number | undefined; asks?: boolean },
 ): readonly One[] {
   const early = all.filter(({ at }) => floorToSecond(at) <= atMs);
-  const named = early.filter((one) => [one.at, lastMomentOf(one)].map(floorToSecond).includes(atMs));
-  const newest = named.findLast(({ mesh }) => mesh === self) ?? named.at(-1) ?? early.at(-1);
+  const named = namedBy(early, atMs, self);
+  const newest = named ?? early.at(-1);
   if (!newest) return all;
-  const rival = named.length > 0 ? undefined : rivalOf(early, newest, self);
+  const rival = named ? undefined : rivalOf(early, newest, self);
   if (rival && asks) {
-    const flag = (one: ResticSnapshot): string => `--at ${toIsoSecond(lastMomentOf(one))}`;
-    const [first, second] = [rival, newest].sort((a, b) => firstTimeOf(all, a) - firstTimeOf(all, b));
-    const choices =
-      rival.mesh === self
-        ? `${flag(rival)} for this mesh's own, or ${flag(newest)} for the other's`
-        : `${flag(first!)} for the mesh that began first, or ${flag(second!)} for the other`;
-    throw new ApiError('BAD_REQUEST', `these backups are from two meshes: choose ${choices}`);
+    const isOwn = rival.mesh === self;
+    const [first, second] =
+      isOwn || firstTimeOf(all, rival) <= firstTimeOf(all, newest) ? [rival, newest] : [newest, rival];
+    const choices = [
+      ...offerOf(early, first.mesh, self, isOwn ? 'this mesh' : 'the mesh that began first'),
+      ...offerOf(early, second.mesh, self, 'the other'),
+    ];
+    throw new ApiError('BAD_REQUEST', `these backups are from two meshes: choose ${choices.join(', or ')}`);
   }
   const wanted = rival?.mesh === self ? rival : newest;
   const since = firstTimeOf(all, wanted);

@@ -115,6 +115,31 @@ it('a restore that asks first prints its table once', async () => {
   expect([code, out.match(/RESULT/g)?.length]).toEqual([0, 1]);
 });
 
+it.each([
+  ['2026-03-01T03:00:04Z', '2026-03-01T03:00:04Z'],
+  ['2026-03-01T09:00:00Z', '2026-03-01T03:00:00Z'],
+  ['latest', '2026-03-01T03:00:00Z'],
+])('a restore --at %s that asks first restores the backup of its plan', async (given, sent) => {
+  const data = {
+    at: '2026-03-01T03:00:00Z',
+    dataAt: '2026-03-01T03:00:04Z',
+    items: [],
+    notes: [],
+    services: [],
+  };
+  const agent = await startFakeAgent({
+    'POST /stacks/:stack/restore': (_, response) => {
+      response.end(`${JSON.stringify({ result: { data, freshness: freshness() } })}\n`);
+      return WRITTEN;
+    },
+  });
+  onTestFinished(agent.close);
+  const stdin = Object.assign(new PassThrough().end('y\n'), { isTTY: true });
+  const words = ['restore', 'desk', '-d', '--overwrite', '--at', given];
+  await shoal(words, { socket: agent.socket, isTerminal: true, stdin });
+  expect(agent.asked.at(-1)?.body).toMatchObject({ dryRun: false, atMs: Date.parse(sent) });
+});
+
 it('a revert fails while its task still has the previous container', async () => {
   const agent = await startFakeAgent({
     'POST /volumes/:volume/revert': () => ({ volumes: ['data'], host: 'alpha', restarting: [task()] }),

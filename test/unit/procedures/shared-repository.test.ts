@@ -1,7 +1,9 @@
 /** A restore does not guess in a repository that several meshes or stacks write (rules G9, D37). */
 
 import { expect, it } from 'vitest';
+import type { ResticSnapshot } from '../../../agent/data/backups/layout.ts';
 import { findVolumeBackup } from '../../../agent/data/restore/find.ts';
+import { withoutRivals } from '../../../agent/data/restore/rivals.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { CRM, from, type Mesh, newMesh, service, successorOf } from './crm.ts';
@@ -72,6 +74,32 @@ it.each<[string, (mesh: Mesh, choice: object) => Promise<unknown>]>([
   await restore(fresh, { atMs });
   expect(fresh.read()).toEqual(['real', 'real']);
 });
+
+it.each(['real', 'copy', 'new'])(
+  'on the mesh %s, an offered time chooses its mesh in a shared second',
+  (self) => {
+    const DAY = 86_400_000;
+    const backup = (mesh: string, at: number, takes: number) =>
+      ({ mesh, at, dataAt: at + takes }) as ResticSnapshot;
+    const all = [
+      backup('real', DAY, 0),
+      backup('copy', 2 * DAY, 3_000),
+      backup('real', 3 * DAY, 100),
+      backup('copy', 3 * DAY + 1, 100),
+      ...(self === 'copy' ? [backup('real', 3 * DAY + 2, 100)] : []),
+    ];
+    let refusal: unknown;
+    try {
+      withoutRivals(all, self, { asks: true });
+    } catch (error) {
+      refusal = error;
+    }
+    const chosen = timesIn(refusal).map(
+      (atMs) => withoutRivals(all, self, { atMs, asks: true }).at(-1)!.mesh,
+    );
+    expect(chosen).toEqual(self === 'copy' ? ['copy', 'real'] : ['real', 'copy']);
+  },
+);
 
 it('new hosts get the backup of a successor unasked', async () => {
   const old = await withOwnBackups();
