@@ -12,7 +12,10 @@ import { readFileVersion } from '../../../protocol/model/objects/files/versions.
 import { FILES_API_TYPES, OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
 import { loadObjects } from '../../../protocol/model/objects/store.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
-import { meshBackupType } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import {
+  meshBackupType,
+  SCHEDULED_BACKUPS_IN_FILE,
+} from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { specToBackUp } from '../../../protocol/views/backups/version.ts';
 import {
   hostsForBackup,
@@ -73,7 +76,11 @@ const rotationsOf = (state: State): ObjectInBackup[] =>
 /** A file also names the mesh's repository, so that its restore can ask for it. */
 export function stateForFile(state: State, isWithKeys: boolean) {
   const all = desiredStateOf(state, isWithKeys);
-  const objects = [...(all.objects ?? []), ...objectsOfType(state, meshBackupType, false)];
+  const scheduled = objectsOfType(state, meshBackupType, false);
+  const objects = [
+    ...(all.objects ?? []),
+    ...scheduled.map((one) => ({ ...one, type: SCHEDULED_BACKUPS_IN_FILE })),
+  ];
   return { ...all, ...(objects.length > 0 && { objects }) };
 }
 

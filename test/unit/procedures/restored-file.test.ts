@@ -6,6 +6,7 @@ import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
 import { isNotRestored } from '../../../protocol/base/words/restore.ts';
 import { isInviteRevoked } from '../../../protocol/control/invites/records.ts';
+import { objectTypeNamed } from '../../../protocol/model/objects/index.ts';
 import { nodeVersion } from '../../../protocol/views/swarm/nodes.ts';
 import { lastInviteRotation } from '../../../protocol/views/swarm/rotation.ts';
 import { commandOk } from '../../../sim/mesh/mesh.ts';
@@ -31,7 +32,8 @@ it('hosts that have kept only their keys revoke the same invites again, once', a
   const backup = await old.order<StateBackup>('GET /backup');
   const file = { format: 'shoal backup', version: 1, sha256: hash('sha256', JSON.stringify(backup)), backup };
   const fresh = await successorOf(old, 1);
-  await restore(fresh, { ...file, dryRun: true });
+  const plan = await restore(fresh, { ...file, dryRun: true });
+  expect(plan.map(({ detail }) => detail).join()).toContain('all worker invites made so far are revoked');
   expect(lastInviteRotation(fresh.state(), 'worker')).toBe(0);
   await restore(fresh, file);
   const invites = [invite('worker'), invite('operator', 'leaked'), invite('operator')];
@@ -54,6 +56,8 @@ it('the restore is incomplete until the mesh has scheduled backups again', async
   await old.order('POST /backups', { repository: from, ...settings, beforeRelease: true });
   const file = await fileOf(old);
   expect(JSON.stringify(file)).not.toContain(from.password);
+  // A host of 0.8 stores every object of a type that it knows, and would have settings without a password.
+  expect(file.backup.objects?.map(({ type }) => objectTypeNamed(type))).toEqual([undefined]);
   const fresh = await successorOf(old, 1);
   const missing = async () => (await restore(fresh, file)).filter(isNotRestored).map(({ detail }) => detail);
   expect(await missing()).toEqual([

@@ -10,6 +10,9 @@ import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.
 /** the name of the only object of each of these types */
 export const MESH_BACKUP_OBJECT_NAME = 'mesh';
 
+/** The type of the settings in such a file. An older release would store them under their own type. */
+export const SCHEDULED_BACKUPS_IN_FILE = 'scheduled-backups';
+
 const COMMON = { names: PLAIN_NAME_RULE, equalNames: 'newer', wakes: 'nothing', isInBackups: false } as const;
 
 /** Workers read this part too, so that they report the same problems and risks. */
