@@ -9,6 +9,7 @@ import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { backupPausesOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
+import { presentRuleNotes } from '../../../protocol/network/domains/access/restored.ts';
 import { newerValueWarnings } from '../../../protocol/views/queries/newer-values.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { appendToError } from '../../between/operations/operation.ts';
@@ -35,12 +36,13 @@ import {
   stackExpiryNotes,
   withoutPrunedServices,
 } from './definition.ts';
-import { findStackBackup, toIsoSecond } from './find.ts';
+import { findStackBackup } from './find.ts';
 import { renewBackups } from './given-up.ts';
 import { revertStackToBackup } from './overwrite.ts';
 import { withPresentProtection } from './protection.ts';
 import { stoppedForRehearsal } from './rehearsal.ts';
 import { restoreReleaseIfWaiting } from './release.ts';
+import { toIsoSecond } from './seconds.ts';
 import {
   incompleteRestoreFailure,
   newerDataNotes,
@@ -87,9 +89,11 @@ export function beginStackRestore(
     shortfall: incompleteRestoreFailure,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${stack}` });
-      const found = await findStackBackup(member, stack, options, cancelled).catch((error) => {
-        throw cancelled.aborted ? appendToError(error, `${stack} is unchanged`) : error;
-      });
+      const found = await findStackBackup(member, stack, { ...options, asks: true }, cancelled).catch(
+        (error) => {
+          throw cancelled.aborted ? appendToError(error, `${stack} is unchanged`) : error;
+        },
+      );
       const definition = readSavedStack(found.manifest, found.borrowedAt);
       definition.stored = withRenamedHosts(definition.stored, options.hosts, await currentHosts(routes));
       if (
@@ -198,6 +202,7 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
     const images = await restoreImages(work, backup);
     const replaced = await restoreReleaseIfWaiting(work, whole);
     notes.push(...(replaced?.notes ?? []));
+    if (dryRun && !replaced) notes.push(...member.loop.read((state) => presentRuleNotes(state, specs)));
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
     const added = present.filter(({ Name }) => definition.stored.services.every(({ name }) => name !== Name));

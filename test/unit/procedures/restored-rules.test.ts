@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { accessRuleText } from '../../../protocol/base/formats/access.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
@@ -66,13 +67,16 @@ async function crmMesh(...services: ServiceSpec[]) {
   };
 }
 
-type Way = (mesh: Mesh, file: object) => Promise<unknown>;
+type Way = (mesh: Mesh, file: object, dryRun?: boolean) => Promise<unknown>;
 
 describe.each<[string, Way]>([
-  ['the stack', (mesh) => mesh.restore('crm', { from, keepData: true })],
-  ['the whole mesh', (mesh) => mesh.restoreAll()],
-  ['a file', (mesh, file) => mesh.order('POST /restore', file)],
-  ['a file with `--overwrite`', (mesh, file) => mesh.order('POST /restore', { ...file, overwrite: true })],
+  ['the stack', (mesh, _, dryRun) => mesh.restore('crm', { from, keepData: true, dryRun })],
+  ['the whole mesh', (mesh, _, dryRun) => mesh.restoreAll({ dryRun })],
+  ['a file', (mesh, file, dryRun) => mesh.order('POST /restore', { ...file, dryRun })],
+  [
+    'a file with `--overwrite`',
+    (mesh, file, dryRun) => mesh.order('POST /restore', { ...file, dryRun, overwrite: true }),
+  ],
 ])('after `stack rm`, the restore of %s', (_, restore) => {
   it.each([undefined, 'public', 'office, only /x'])('keeps a rule that was %s then', async (access) => {
     const docs = site('docs', 'b.test:80');
@@ -88,6 +92,15 @@ describe.each<[string, Way]>([
     await restore(mesh, file);
     await mesh.deploy('crm', [APP, docs]);
     expect(visit(mesh, 'a.test/admin')).toEqual(['staff']);
+  });
+
+  it('keeps a rule that a label has set', async () => {
+    const mesh = await crmMesh(APP);
+    const file = await mesh.save();
+    await mesh.deploy('crm', [site('app', 'a.test:80', 'staff')]);
+    await mesh.remove();
+    await restore(mesh, file);
+    expect(visit(mesh, 'a.test')).toEqual(['staff']);
   });
 
   it('keeps the rule of a domain that a command has added', async () => {
@@ -108,9 +121,9 @@ describe.each<[string, Way]>([
     await mesh.deploy('crm', [APP]);
     await mesh.expose('c.test:80', rule);
     await mesh.remove();
-    const answer = JSON.stringify(await restore(mesh, file));
+    for (const dryRun of [true, false])
+      expect(JSON.stringify(await restore(mesh, file, dryRun))).toContain('without its port 8080/tcp');
     expect([visit(mesh, 'a.test/admin'), openPorts(mesh)]).toEqual([['staff'], [8025]]);
-    expect(answer).toContain('without its port 8080/tcp');
   });
 
   it('keeps a rule that the kept rules in the backup lack', async () => {
@@ -202,6 +215,36 @@ it('`--overwrite` gives no private name to a public service, until its fix is ru
   await mesh.order('POST /access', { name: 'staff', domains: ['a.test'] });
   await mesh.restore('crm', { overwrite: true });
   expect(visit(mesh, 'a.test/admin', 'b.test')).toEqual(['staff', 'page']);
+});
+
+it.each<[string, (mesh: Awaited<ReturnType<typeof crmMesh>>, file: object) => Promise<unknown>]>([
+  ['a deploy', async () => undefined],
+  ['a deploy, and a file that still has it', (mesh, file) => mesh.order('POST /restore', file)],
+])('`--overwrite` forgets the rule of a name that was made public by %s', async (_, meddle) => {
+  const mesh = await crmMesh(site('app', 'a.test:80/shop'));
+  await mesh.save();
+  await mesh.deploy('crm', [APP]);
+  await mesh.expose('c.test:80', ONLY);
+  await mesh.remove();
+  const file = asFile(await mesh.order<StateBackup>('GET /backup'));
+  await mesh.deploy('crm', [site('app', 'a.test:80', 'public')]);
+  await meddle(mesh, file);
+  await mesh.deploy('crm', [site('app')]);
+  await mesh.restore('crm', { overwrite: true });
+  expect(accessRuleText([...mesh.state().services.values()][0]!.spec)).toBeUndefined();
+});
+
+it('`--overwrite` locks no public name that the backup has beside a private one', async () => {
+  const docs = site('docs', 'b.test:80');
+  const mesh = await crmMesh(site('app', 'a.test:80, b.test:80'));
+  await mesh.save();
+  await mesh.deploy('crm', [APP, docs]);
+  await mesh.expose('c.test:80', ONLY);
+  await mesh.remove();
+  await mesh.deploy('crm', [docs]);
+  const refusal = await mesh.restore('crm', { overwrite: true }).catch(String);
+  expect(visit(mesh, 'a.test/admin', 'b.test/admin')).toEqual(['nothing', 'page']);
+  expect(refusal).toContain('`shoal access set RULE --domain a.test`');
 });
 
 const NO_PORT = 'crm_app comes back without its port 8080/tcp, which would bypass an access rule';

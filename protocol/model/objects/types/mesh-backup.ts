@@ -1,6 +1,6 @@
 /**
- * The repository of the whole mesh. No file of `shoal backup` has these objects, so restoring one starts no
- * backup into it.
+ * The repository of the whole mesh. A file of `shoal backup` has only its settings, and restoring one starts
+ * no backup into it.
  */
 import type { MeshBackupSettings, ResticRepo } from '../../../base/contract/backups.ts';
 import { flag, integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
@@ -9,6 +9,9 @@ import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.
 
 /** the name of the only object of each of these types */
 export const MESH_BACKUP_OBJECT_NAME = 'mesh';
+
+/** The type of the settings in such a file. An older release would store them under their own type. */
+export const SCHEDULED_BACKUPS_IN_FILE = 'scheduled-backups';
 
 const COMMON = { names: PLAIN_NAME_RULE, equalNames: 'newer', wakes: 'nothing', isInBackups: false } as const;
 
