@@ -206,7 +206,9 @@ const loadTrees = (
   const binds = [...leftBehind, ...mounted].map((one) =>
     one.written.startsWith('.') ? { ...one, path: onHost(one.path), localPath: one.path } : one,
   );
-  if (!options.withoutFiles) readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
+  const isPipeline = Boolean(options.env['CI']);
+  if (!options.withoutFiles)
+    readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report, isPipeline });
   resolveNetworking(project, report);
   resolveStartOrder(project, report);
   resolveSchedules(project, report);

@@ -1,7 +1,7 @@
 /** A service loses no variable merely because this checkout lacks it, and no other deploy needs consent. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
@@ -109,7 +109,7 @@ it.each([
   ['a.env', 'tracked'],
   ['a.env', 'without git'],
 ] as const)(
-  "a line that leaves %s (%s) needs consent only if git does not share the file, and this is another's copy",
+  'a line that leaves %s (%s) needs consent only if git does not share the file, and this copy did not have it at its last deploy',
   async (path, kind) => {
     const names = ['ann', 'ci-1', 'ci-2'];
     const folders = checkouts(path, kind, names);
@@ -120,23 +120,28 @@ it.each([
     });
     const law = fc.property(fc.array(step, { minLength: 4, maxLength: 8 }), (steps) => {
       const { deploy, specs } = oneStack();
-      let running = { user: '', line: '' };
+      let running = '';
+      /** the copies that have deployed the line since it last came */
+      const holders = new Set<string>();
       for (const { at, line, confirm } of steps) {
-        const [cwd, user] = [folders[at], userOf(names[at]!)];
+        const cwd = folders[at]!;
+        const copy = kind === 'without git' ? cwd : userOf(names[at]!);
         const before = specs();
         const refusal = deploy(
           web(`env_file: ${path}`),
           { cwd, beside: { [path]: `A=1\n${line}` } },
           { confirm },
         );
-        const losesLine = /=./.test(running.line) && line === '';
-        const isLoss = losesLine && kind === 'untracked' && user !== running.user && !confirm;
+        const losesLine = /=./.test(running) && line === '';
+        const isLoss = losesLine && kind !== 'tracked' && !holders.has(copy) && !confirm;
         expect(refusal).toEqual(isLoss ? expect.stringMatching(/^st_web .*KEY.*a\.env.*`KEY=`/) : null);
         if (isLoss) expect(specs()).toEqual(before);
-        else running = { user, line };
+        else running = line;
+        if (!isLoss && line === '') holders.clear();
+        else if (!isLoss) holders.add(copy);
       }
     });
-    await fc.assert(law, { numRuns: kind === 'untracked' ? 20 : 10 });
+    await fc.assert(law, { numRuns: kind === 'tracked' ? 10 : 20 });
   },
   120_000,
 );
@@ -146,6 +151,44 @@ it('a pipeline with a new folder for each run may drop a line of the file that i
   const { deploy } = oneStack();
   deploy(web('env_file: a.env'), { cwd: first, beside: { 'a.env': 'A=1\nKEY=one' } });
   expect(deploy(web('env_file: a.env'), { cwd: second, beside: { 'a.env': 'A=2' } })).toBeNull();
+});
+
+const [WHOLE, PARTIAL] = [{ 'a.env': 'A=1\nKEY=one' }, { 'a.env': 'A=1' }];
+
+it.each(['untracked', 'without git'] as const)(
+  'a person may delete a line of their own file, whoever has deployed since: %s',
+  (kind) => {
+    const [ann, bob, eve] = checkouts('a.env', kind, ['ann', 'bob', 'eve']);
+    const { deploy } = oneStack();
+    for (const cwd of [ann, bob]) deploy(web('env_file: a.env'), { cwd, beside: WHOLE });
+    expect(deploy(web('env_file: a.env'), { cwd: eve, beside: PARTIAL })).toContain('would lose KEY');
+    expect(deploy(web('env_file: a.env'), { cwd: ann, beside: PARTIAL })).toBeNull();
+  },
+);
+
+it('all runs of a pipeline have one copy, without git too', () => {
+  const [first, second, ann] = checkouts('a.env', 'without git', ['ci-1', 'ci-2', 'ann']);
+  const { deploy } = oneStack();
+  const env = { CI: 'true' };
+  deploy(web('env_file: a.env'), { cwd: first, env, beside: WHOLE });
+  expect(deploy(web('env_file: a.env'), { cwd: ann, beside: PARTIAL })).toContain('would lose KEY');
+  expect(deploy(web('env_file: a.env'), { cwd: second, env, beside: PARTIAL })).toBeNull();
+});
+
+it('the releases of a script share an env file that they link to', () => {
+  const [shared, ...releases] = checkouts('a.env', 'without git', ['shared', 'one', 'two']);
+  for (const cwd of releases) symlinkSync(join(shared!, 'a.env'), join(cwd, 'b.env'));
+  const { deploy } = oneStack();
+  deploy(web('env_file: b.env'), { cwd: releases[0], beside: { 'b.env': 'A=1\nKEY=one' } });
+  expect(deploy(web('env_file: b.env'), { cwd: releases[1], beside: { 'b.env': 'A=1' } })).toBeNull();
+});
+
+it('a variable that has moved into the compose file may leave it', () => {
+  const [ann, bob] = checkouts('a.env', 'without git', ['ann', 'bob']);
+  const { deploy } = oneStack();
+  deploy(web('env_file: a.env'), { cwd: bob, beside: WHOLE });
+  deploy(web('env_file: a.env, environment: {KEY: one}'), { cwd: ann, beside: PARTIAL });
+  expect(deploy(web('env_file: a.env'), { cwd: ann, beside: PARTIAL })).toBeNull();
 });
 
 it.each([
@@ -161,12 +204,11 @@ it.each([
 it('another checkout may edit the compose file, and two people at one path have two copies', () => {
   const [ann, bob] = checkouts('a.env', 'untracked', ['ann', 'bob']);
   const { deploy } = oneStack();
-  const [whole, partial] = [{ 'a.env': 'A=1\nKEY=one' }, { 'a.env': 'A=1' }];
-  deploy(web('env_file: a.env, environment: {B: b}'), { cwd: ann, beside: whole });
-  expect(deploy(web('env_file: a.env'), { cwd: bob, beside: whole })).toBeNull();
+  deploy(web('env_file: a.env, environment: {B: b}'), { cwd: ann, beside: WHOLE });
+  expect(deploy(web('env_file: a.env'), { cwd: bob, beside: WHOLE })).toBeNull();
   execFileSync('git', ['config', 'user.email', 'other@example.test'], { cwd: bob });
-  expect(deploy(web('env_file: a.env'), { cwd: bob, beside: partial })).toContain('KEY');
-  expect(deploy(web('environment: {A: "1"}'), { cwd: ann, beside: partial })).toBeNull();
+  expect(deploy(web('env_file: a.env'), { cwd: bob, beside: PARTIAL })).toContain('KEY');
+  expect(deploy(web('environment: {A: "1"}'), { cwd: ann, beside: PARTIAL })).toBeNull();
 });
 
 const SET = { env: { KEY: 'hush' } };

@@ -18,6 +18,8 @@ import { noteUse } from '../read/variable-uses.ts';
 import { ComposeError, createReport, note, problem, type Report } from '../report.ts';
 import { absolutePath, type PathContext } from './folders.ts';
 
+type Caller = PathContext & { isPipeline?: boolean };
+
 /** Reads the text of a file. Undefined if there is none, with a problem unless the file may be missing. */
 const readSource = (
   from: string,
@@ -57,7 +59,7 @@ const readPairs = (
   file: EnvFileDraft,
   key: string,
   lookup: Lookup,
-  { cwd, home, report }: PathContext,
+  { cwd, home, report, isPipeline = false }: Caller,
   onUnset?: OnUnset,
 ): Map<string, string> => {
   const path = absolutePath(file.folder, file.path, home);
@@ -78,7 +80,7 @@ const readPairs = (
   // An optional file gives its variables up by being empty.
   if (!key.endsWith('env_file') || !(file.isRequired || text.trim())) return values;
   // A line that a colleague's copy lacks is nobody's edit, so the agent must know whose copy this is.
-  const copy = report.copies.getOrInsertComputed(path, () => untrackedCopyOf(path, file.folder));
+  const copy = report.copies.getOrInsertComputed(path, () => untrackedCopyOf(path, file.folder, isPipeline));
   const untrackedFile = copy && { path: file.path, copy, names: [...values.keys()] };
   if (untrackedFile) noteUse(report, key, { set: [], unset: [], around: [], untrackedFile });
   return values;
@@ -89,7 +91,7 @@ const readAll = (
   files: readonly EnvFileDraft[] = [],
   key: string,
   own: ReadonlyMap<string, string | null>,
-  caller: PathContext,
+  caller: Caller,
   onUnset?: OnUnset,
 ): [string, string][] =>
   [...new Map(files.map((file) => [`${file.folder}\n${file.path}`, file])).values()].flatMap((file) => [
@@ -117,7 +119,7 @@ function unsetText(name: string, { line }: Position): string {
   return `the variable ${which} is not set, so it is left out: set it, or remove the line`;
 }
 
-export const readEnvFiles = ({ services }: ProjectDraft, caller: PathContext): void => {
+export const readEnvFiles = ({ services }: ProjectDraft, caller: Caller): void => {
   for (const [service, draft] of services) {
     const { envFiles, environment = new Map(), labelFiles, labels = new Map() } = draft;
     const key = `services.${service}.env_file`;

@@ -60,11 +60,11 @@ export interface ServiceVariables {
   untrackedFiles?: UntrackedEnvFile[];
 }
 
-/** An env file that the project's git repository does not track, so each checkout has its own copy. */
+/** An env file that git does not track, so each checkout has its own copy. */
 export interface UntrackedEnvFile {
   /** as the compose file writes it */
   path: string;
-  /** a hash that tells this copy from those of other users of git; it says nothing of the content */
+  /** a hash that tells this copy from other people's; it says nothing of the content */
   copy: string;
   /** the variables that it sets */
   names: string[];

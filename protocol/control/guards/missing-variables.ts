@@ -70,8 +70,8 @@ function missingMessages(service: string, missing: readonly string[]): string[] 
 }
 
 /**
- * Finds the lines that this copy of an env file lacks, if the running version came from another copy. A line
- * that has left the same copy, or a file that git tracks, is an edit.
+ * Finds the lines that this copy of an env file lacks, and that the running version has from another copy. A
+ * line that has left a copy since its last deploy, or a file that git tracks, is an edit.
  */
 function missingLineMessages(
   state: State,
@@ -84,10 +84,13 @@ function missingLineMessages(
   );
   const former = setVariablesOf(state, held)?.files ?? [];
   return untrackedFiles.flatMap(({ path, copy }) => {
-    const other = former.find((one) => one.path === path && one.copy !== copy);
-    const names = other?.names.filter((name) => lost.includes(name)) ?? [];
+    const copies = former.filter((one) => one.path === path);
+    const names = lost.filter((name) => {
+      const having = copies.filter((one) => one.names.includes(name));
+      return having.length > 0 && having.every((one) => one.copy !== copy);
+    });
     if (names.length === 0) return [];
-    return `${spec.Name} would lose ${names.join(', ')}, which it has from somebody else's ${path}: add what is missing to your copy, or write \`${names[0]}=\` there to give a value up`;
+    return `${spec.Name} would lose ${names.join(', ')}, which it has from another copy of ${path}: add what is missing to your copy, or write \`${names[0]}=\` there to give a value up`;
   });
 }
 

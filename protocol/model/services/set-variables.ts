@@ -17,7 +17,7 @@ const files = optional(list(object({ path: text(4_096), copy: text(20), names: l
 
 const shape = object({
   names: list(text()),
-  /** the env files that git does not track */
+  /** the copies of env files that git does not track, those of the latest deploy first */
   files,
   /** the names of the version before, which count again if the deploy is undone or rolled back */
   before: optional(object({ version: text(20), names: list(text()), files })),
@@ -43,6 +43,21 @@ export function setVariablesOf({ table }: State, { id, spec }: Service): SetVari
   return own && setVariables(own.names, own.files);
 }
 
+const MAX_OTHER_COPIES = 10;
+
+/** Lists the other copies that were deployed before, each with those of its lines that are still in use. */
+const otherCopies = (
+  sent: readonly UntrackedEnvFile[],
+  former: readonly UntrackedEnvFile[] = [],
+): UntrackedEnvFile[] =>
+  former
+    .flatMap((other) => {
+      const own = sent.find(({ path, copy }) => path === other.path && copy !== other.copy);
+      const names = other.names.filter((name) => own?.names.includes(name));
+      return names.length > 0 ? { ...other, names } : [];
+    })
+    .slice(0, MAX_OTHER_COPIES * sent.length);
+
 export function storeSetVariables(
   state: State,
   id: string,
@@ -51,7 +66,7 @@ export function storeSetVariables(
 ): void {
   const stored = readDeployFact(state.table, id, SET_VARIABLES_GROUP, shape);
   const running = held && setVariablesOf(state, held);
-  const given = setVariables(set, untrackedFiles);
+  const given = setVariables(set, untrackedFiles?.concat(otherCopies(untrackedFiles, running?.files)));
   const last = stored && setVariables(stored.names, stored.files);
   if (sameValue(last, given) && sameValue(running, given)) return;
   const isReplaced =
@@ -62,6 +77,7 @@ export function storeSetVariables(
   const body = { writes: Number.MAX_SAFE_INTEGER, value };
   while (rowSizeFault(state.config.tunables, SET_VARIABLES_GROUP, body)) {
     if (value.before) delete value.before;
+    else if (value.files && value.files.length > untrackedFiles!.length) value.files.pop();
     else if (value.files) delete value.files;
     else value.names.pop();
   }
