@@ -140,15 +140,11 @@ describe('compose up', () => {
     expect((await run('compose up -d --scale wep=3 web')).code).toBe(2);
   });
 
-  it('with --no-deps does not depend on a service that is missing or stopped', async () => {
-    const dependsOn = async (...deployed: ReturnType<typeof service>[]) => {
-      agent.answers['GET /services'] = () => deployed;
-      await run('compose up -d --no-deps web');
-      return sent().services[0]?.Labels?.['shoal.depends-on'];
-    };
-    expect(await dependsOn()).toBeUndefined();
-    expect(await dependsOn(service({ name: 'shop_db', stopped: 'stopped' }))).toBeUndefined();
-    expect(await dependsOn(service({ name: 'shop_db' }))).toBe('shop_db:service_started');
+  it('with --no-deps sends the whole `depends_on`, although a dependency is missing', async () => {
+    agent.answers['GET /services'] = () => [];
+    await run('compose up -d --no-deps web');
+    expect(sent().services[0]?.Labels?.['shoal.depends-on']).toBe('shop_db:service_started');
+    expect(sent()).toMatchObject({ named: ['shop_web'], alsoInFile: expect.arrayContaining(['shop_db']) });
   });
 
   it('waits until the containers of a removed service have ended', async () => {

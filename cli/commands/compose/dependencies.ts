@@ -1,11 +1,8 @@
 /**
- * Dependencies that are missing or stopped: `shoal compose run` starts them, and `up --no-deps` does without
- * them. Those that exist keep their version, whatever the file says now.
+ * Starts the missing or stopped dependencies for `shoal compose run`. Those that exist keep their version,
+ * whatever the file says now.
  */
 
-import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { dependsOnText, readDependsOn } from '../../../protocol/base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { defaultsOf } from '../../actions/defaults.ts';
 import { type DeployOptions, deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT } from '../../base/failure.ts';
@@ -54,23 +51,4 @@ export async function startIdle(
     ? await deployFiles(context, missing, { ...options, mountsFolders, skipsDomains: true })
     : EXIT.done;
   return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
-}
-
-/**
- * Takes the dependencies that are missing or stopped out of `depends_on`, since their dependants would wait
- * for ever.
- */
-export async function withoutIdleDependencies(
-  context: Context,
-  specs: ServiceSpec[],
-): Promise<ServiceSpec[]> {
-  const { data } = await context.call('GET /services', {});
-  const active = data.filter(({ stopped }) => !stopped).map(({ name }) => name);
-  const available = [...active, ...specs.map(({ Name }) => Name)];
-  return specs.map((spec) => {
-    const { [DEPENDS_ON_LABEL]: text = '', ...Labels } = spec.Labels ?? {};
-    const kept = (readDependsOn(text) ?? []).filter(({ service }) => available.includes(service));
-    if (kept.length > 0) Labels[DEPENDS_ON_LABEL] = dependsOnText(kept);
-    return { ...spec, Labels };
-  });
 }

@@ -17,7 +17,6 @@ import { collect } from '../command.ts';
 import { type AbortOptions, abortOnExit, readAbort, runningOnce } from './abort.ts';
 import { type FollowOptions, followUntilEnd } from './attach.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
-import { withoutIdleDependencies } from './dependencies.ts';
 import { isSwitchedOn, type Project } from './project.ts';
 import {
   keepOrphansOption,
@@ -74,17 +73,15 @@ export async function bringUp(
 ): Promise<number> {
   const { scale = [] } = options;
   const removesOrphans = options.removeOrphans ?? isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
-  const withoutDependencies = options.deps === false;
   const git = startGit(context.io, context.io.cwd);
-  const loaded = await project.load({ only, withoutDependencies });
+  const loaded = await project.load({ only, withoutDependencies: options.deps === false });
   const followed = only.length > 0 ? loaded.named : loaded.services.map(({ Name }) => Name);
   const abort = readAbort(project.stack, followed, options);
-  const wanted = scaled(loaded, scale).map((spec) =>
+  const services = scaled(loaded, scale).map((spec) =>
     abort?.names.includes(spec.Name) ? runningOnce(spec) : spec,
   );
   await project.announce(chosenText(loaded));
   await refuseBesideCompose(context, project);
-  const services = withoutDependencies ? await withoutIdleDependencies(context, wanted) : wanted;
   const since = Date.now();
   const code = await deployFiles(
     context,

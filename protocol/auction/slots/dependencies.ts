@@ -11,16 +11,17 @@ import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { type Service, stopChangedAt } from '../../model/services/read.ts';
+import { skippedDependenciesOf } from '../../model/services/skipped-dependencies.ts';
 import { type ClaimBody, highestStartedTerm, isReleased } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { rerunWaitsFor } from './repeats.ts';
 
 /**
- * The conditions that a service meets now, whether any of its tasks has failed, and whether an update of it
- * is under way.
+ * The conditions that a service meets now, whether any of its tasks has failed, whether an update of it is
+ * under way, and whether it is stopped.
  */
-export type DependencyStatus = Record<DependsOnCondition | 'hasFailed' | 'isUpdating', boolean>;
+export type DependencyStatus = Record<DependsOnCondition | 'hasFailed' | 'isUpdating' | 'isStopped', boolean>;
 
 export interface StartOrder {
   /** by the name of a dependency: the ids of the services that wait for it when they start */
@@ -58,6 +59,9 @@ export const createStartOrder = (): StartOrder => ({
 /** The services of one deploy have all arrived after this time, unless some were removed. */
 const ARRIVAL_MS: Millis = 60_000;
 
+const skips = (state: State, { id }: Service, { service }: Dependency): boolean =>
+  skippedDependenciesOf(state, id).includes(service);
+
 /**
  * Returns the dependency that keeps a new task of this service from starting, or null. Services of one deploy
  * may arrive one after the other, so a new service also waits for a dependency that does not exist yet.
@@ -69,7 +73,9 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
   const seen = state.order.releases.get(service.id);
   if (first && seen !== null && !hasWantedTaskRun(state, service, service.generation, true))
     return seen ?? waitsForReason(first);
-  const missing = service.dependsOn.find((one) => one.required && !state.order.statuses.has(one.service));
+  const missing = service.dependsOn.find(
+    (one) => one.required && !state.order.statuses.has(one.service) && !skips(state, service, one),
+  );
   const leftMs = Math.min(ARRIVAL_MS, clampToPast(state, service.createdAt) + ARRIVAL_MS - state.wall);
   if (!missing || leftMs <= 0) return awaitedKnownDependency(state, service);
   scheduleEvaluation(state, service.id, state.now + leftMs);
@@ -78,7 +84,7 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
 
 /**
  * Like `awaitedByNew`, for a task that ran before its host lost power. Does not wait for services that were
- * removed since.
+ * removed or stopped since.
  */
 export function awaitedKnownDependency(state: State, service: Service): ReasonOf<'waits-for'> | null {
   // Do not wait: the dependencies are being updated to a release that these tasks do not belong to
@@ -87,6 +93,7 @@ export function awaitedKnownDependency(state: State, service: Service): ReasonOf
   const unmet = service.dependsOn.find((one) => {
     const status = state.order.statuses.get(one.service);
     if (!status || status[one.condition] || (!one.required && status.hasFailed)) return false;
+    if (status.isStopped && (skips(state, service, one) || hasWantedTaskRun(state, service))) return false;
     // A version that has run before does not wait for a job that runs again, or that fails in a later
     // release.
     if (one.condition !== 'service_completed_successfully') return true;

@@ -12,7 +12,7 @@ import { isHostRecordOutdated } from '../../membership/verdict/verdict.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { isSameAutoUpdate } from '../../model/services/auto-release.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
-import { type Service, serviceIdOf } from '../../model/services/read.ts';
+import { isStopped, type Service, serviceIdOf } from '../../model/services/read.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -62,6 +62,7 @@ const REMOVED: DependencyStatus = {
   service_completed_successfully: true,
   hasFailed: false,
   isUpdating: false,
+  isStopped: false,
 };
 
 const asksHealth = (asked: readonly Dependency[]): boolean =>
@@ -122,6 +123,7 @@ function statusOf(state: State, service: Service, asked: readonly Dependency[]):
     hasFailed:
       asked.some(({ required }) => !required) && slots.some((slot) => hasFailed(state, service, slot)),
     isUpdating: asked.some(({ restart }) => restart) && isUpdating(state, service),
+    isStopped: isStopped(service),
   };
 }
 

@@ -15,21 +15,27 @@ export function startOrderGuard(state: State, change: Change): GuardFault[] {
   const specs = change.services.map(({ spec }) => spec);
   const present = [...state.services.values()].map(({ spec }) => spec);
   const all = new Map([...present, ...specs].map((spec) => [spec.Name, spec]));
-  const faults = unprefixedFaultsPerService(change, ({ spec }) => faultsOf(spec, all));
+  const faults = unprefixedFaultsPerService(change, ({ spec }) => faultsOf(spec, all, change));
   const names = specs.map(({ Name }) => Name);
   const circle = findDependencyCycle(names, (name) => awaitedBy(all.get(name)));
   if (!circle) return faults;
   return [...faults, failure('BAD_SPEC', `services depend on each other in a cycle: ${circle.join(' -> ')}`)];
 }
 
-function faultsOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>): string[] {
+function faultsOf(
+  { Name, Labels }: ServiceSpec,
+  all: ReadonlyMap<string, ServiceSpec>,
+  { idle = [] }: Change,
+): string[] {
   const text = Labels?.[DEPENDS_ON_LABEL];
   const dependsOn = text === undefined ? [] : readDependsOn(text);
   if (!dependsOn)
     return [
       `service ${Name}: label ${DEPENDS_ON_LABEL}: expected a list such as db:service_healthy, found '${text}'`,
     ];
-  const unknown = dependsOn.filter(({ service, required }) => required && !all.has(service));
+  const unknown = dependsOn.filter(
+    ({ service, required }) => required && !all.has(service) && !idle.includes(service),
+  );
   return unknown.map(({ service }) => `service ${Name} depends on ${service}, which does not exist`);
 }
 

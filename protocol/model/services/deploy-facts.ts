@@ -12,6 +12,7 @@ export const NEWER_IMAGE_GROUP = 'Former.newer-image';
 export const SET_VARIABLES_GROUP = 'Former.variables';
 export const WRITTEN_PATHS_GROUP = 'Former.paths';
 export const FILE_PORTS_GROUP = 'Former.file-ports';
+export const SKIPPED_DEPENDENCIES_GROUP = 'Former.skipped';
 
 export const DEPLOY_FACT_GROUPS = [
   UNSENT_SETTINGS_GROUP,
@@ -19,6 +20,7 @@ export const DEPLOY_FACT_GROUPS = [
   SET_VARIABLES_GROUP,
   WRITTEN_PATHS_GROUP,
   FILE_PORTS_GROUP,
+  SKIPPED_DEPENDENCIES_GROUP,
 ];
 
 export function readDeployFact<T>(

@@ -5,10 +5,8 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
-import { stackServices } from '../../../model/services/find.ts';
-import { declaredDependencies } from '../../../model/services/parts.ts';
+import { serviceNamed, stackServices } from '../../../model/services/find.ts';
 import { isStopped, type Service } from '../../../model/services/read.ts';
 import { commonSettingsKey } from '../../../views/backups/plans.ts';
 import type { ChangeStep } from '../../guards/change.ts';
@@ -21,6 +19,13 @@ export function servicesNotSent(state: State, { stack, alsoInFile, services }: D
   );
 }
 
+/** Names the services of the file that the command does not send, and that are missing or stopped. */
+export const idleServicesOf = (state: State, { alsoInFile = [], services }: DeployCommand): string[] =>
+  alsoInFile.filter((name) => {
+    const held = serviceNamed(state, name);
+    return (!held || isStopped(held)) && services.every(({ Name }) => Name !== name);
+  });
+
 export function refuseHarmfulPartialDeploy(
   state: State,
   command: DeployCommand,
@@ -31,7 +36,7 @@ export function refuseHarmfulPartialDeploy(
   if (stack === null) return failure('BAD_REQUEST', 'only a stack can be deployed in part: specify its name');
   const kept = servicesNotSent(state, command);
   if (named === undefined || kept.length === 0) return null;
-  return refuseNewBackup(state, stack, steps) ?? refuseStoppedDependency(steps, kept);
+  return refuseNewBackup(state, stack, steps);
 }
 
 const stackBackupOf = (spec: ServiceSpec): string | undefined =>
@@ -50,20 +55,4 @@ function refuseNewBackup(state: State, stack: string, steps: readonly ChangeStep
     'BAD_SPEC',
     `the backup settings of ${stack} have changed, and they concern all its services: deploy the whole stack first`,
   );
-}
-
-/** A service that has to start would wait for ever for a dependency that stays stopped. */
-function refuseStoppedDependency(steps: readonly ChangeStep[], kept: readonly Service[]): Failure | null {
-  const stopped = kept.filter(isStopped).map(({ ownName }) => ownName);
-  for (const { held, spec } of steps) {
-    if (held && !isStopped(held)) continue;
-    const dependsOn = declaredDependencies(spec);
-    const awaited = dependsOn.find(({ service, required }) => required && stopped.includes(service));
-    if (awaited)
-      return failure(
-        'BAD_REQUEST',
-        `${spec.Name} would wait for ${awaited.service}, which is stopped: run \`${shoalCommand('start', awaited.service)}\` first`,
-      );
-  }
-  return null;
 }

@@ -193,10 +193,9 @@ describe('a partial deploy', () => {
     expect(tags([web(), spec('shop_db', { Image: 'db:2' })])).toEqual(['web:1', 'db:2']);
   });
 
-  it('starts only its own services of a stopped stack, and none that would wait for ever', () => {
+  it('starts only its own services of a stopped stack', () => {
     const { done, images } = shop();
     done({ command: 'stop', names: ['shop'] });
-    expect(done(part([web()]))).toMatch(/would wait for shop_db, which is stopped/);
     expect(done(part([web(), db]))).toBe('');
     expect(images()).toBe('db:1 web:1');
   });
