@@ -11,7 +11,10 @@ import {
   activeNetworksOf,
   type DeferredRemovals,
   isAbsent,
+  keptNetworks,
+  type NetworkApart,
   NO_REMOVALS,
+  reachedNetworksOf,
   specWithDeferredAddresses,
 } from '../../model/services/deferred.ts';
 import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
@@ -106,15 +109,38 @@ export function deferNetworkRemovals(
       removals.networks = networks.dropped;
       removals.aliases = aliases.dropped;
     }
+    const apart = keeps ? networksKeptApart(step, steps, stack, networks.dropped) : [];
+    if (apart.length > 0) removals.apart = apart;
     if (updating.includes(step)) {
       removals.early = [...networks.missing, ...aliases.missing];
       removals.handedOver = [...networks.handedOver, ...aliases.handedOver];
     }
-    const encrypted = encryptedNetworksOf(step.held!).filter((name) => removals.networks.includes(name));
+    const encrypted = encryptedNetworksOf(step.held!).filter((name) => keptNetworks(removals).includes(name));
     if (encrypted.length > 0)
       removals.settings = { ...kept.settings, [labelGroup(ENCRYPTED_NETWORKS_LABEL)]: encrypted.join() };
     return removals;
   };
+}
+
+/**
+ * Finds the networks that a service drops while others get them, now or by the deploy that this one follows.
+ * `plain`: the dropped networks that pass to nobody.
+ */
+function networksKeptApart(
+  { held, spec }: ChangeStep,
+  steps: readonly ChangeStep[],
+  stack: string | null,
+  plain: readonly string[],
+): NetworkApart[] {
+  const dropped = without(reachedNetworksOf(held!), [...networksOf({ spec, stack }), ...plain]);
+  return dropped.flatMap((network) => {
+    const gets = ({ held, spec }: ChangeStep): boolean =>
+      networksOf({ spec, stack }).includes(network) &&
+      !(held && without(activeNetworksOf(held), held.deferred?.handedOver ?? []).includes(network));
+    const earlier = held!.deferred?.apart?.find((one) => one.network === network)?.from ?? [];
+    const from = [...new Set([...earlier, ...steps.filter(gets).map(({ spec }) => spec.Name)])];
+    return from.length > 0 ? { network, from } : [];
+  });
 }
 
 const encryptedNetworksOf = (service: Service): string[] =>

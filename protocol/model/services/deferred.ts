@@ -37,6 +37,8 @@ const shape = object({
    * networks and aliases that pass from one service to another, and so must never be in two releases at once
    */
   handedOver: names,
+  /** the handed-over networks that the service keeps, each with the services that it must not meet there */
+  apart: optional(list(object({ network: text(4_096), from: names }))),
   /** the addresses that another service gets, such as `8080/tcp` and `a.example.com/api` */
   moved: names,
   /** the addresses that no service gets */
@@ -60,12 +62,15 @@ const shape = object({
 
 export type DeferredRemovals = ReturnType<typeof shape>;
 
+export type NetworkApart = NonNullable<DeferredRemovals['apart']>[number];
+
 export const NO_REMOVALS: DeferredRemovals = {
   awaits: [],
   networks: [],
   aliases: [],
   early: [],
   handedOver: [],
+  apart: undefined,
   moved: [],
   dropped: [],
   added: [],
@@ -98,8 +103,14 @@ export const deferredAddresses = ({ moved, dropped }: DeferredRemovals = NO_REMO
   ...dropped,
 ];
 
+export const keptNetworks = ({ networks, apart = [] }: DeferredRemovals = NO_REMOVALS): string[] => [
+  ...networks,
+  ...apart.map(({ network }) => network),
+];
+
 export const hasDeferredRemovals = (one: DeferredRemovals): boolean =>
-  one.networks.length + one.aliases.length + deferredAddresses(one).length > 0 || one.pruned !== undefined;
+  keptNetworks(one).length + one.aliases.length + deferredAddresses(one).length > 0 ||
+  one.pruned !== undefined;
 
 function servedNames(
   service: Service,
@@ -112,9 +123,13 @@ function servedNames(
   return [...new Set([...namesOf(service), ...early, ...kept])];
 }
 
-/** Lists the networks that the tasks of a service are on at present. */
+/** Lists the networks that the tasks of a service are on at present, without those that it keeps `apart`. */
 export const activeNetworksOf = (service: Service): string[] =>
   servedNames(service, networksOf, service.deferred?.networks ?? []);
+
+/** Also lists the networks on which its tasks reach all but some services. */
+export const reachedNetworksOf = (service: Service): string[] =>
+  servedNames(service, networksOf, keptNetworks(service.deferred));
 
 /** A service that a deploy has stopped has left its aliases to the one that runs in its place. */
 export const activeAliasesOf = (service: Service): string[] =>
@@ -128,7 +143,7 @@ export function withDeferredNetworks(service: Service, spec: ServiceSpec): Servi
   if (!service.deferred) return spec;
   const own = attachmentsOrDefault(spec);
   const aliases = activeAliasesOf(service).filter((alias) => !aliasesOf({ spec }).includes(alias));
-  const networks = activeNetworksOf(service).filter((name) => own.every(({ network }) => network !== name));
+  const networks = reachedNetworksOf(service).filter((name) => own.every(({ network }) => network !== name));
   if (aliases.length + networks.length === 0) return spec;
   const added = networks.map((network) => ({
     network,

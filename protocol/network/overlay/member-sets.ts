@@ -12,7 +12,11 @@ import type { State } from '../../base/state.ts';
 import { type Millis, nanosToMs } from '../../base/time.ts';
 import { isAddressInHostBlock } from '../../model/leases.ts';
 import { hasOnlyInternalNetworks } from '../../model/services/attachments.ts';
-import { activeNetworksOf, specWithDeferredAddresses } from '../../model/services/deferred.ts';
+import {
+  activeNetworksOf,
+  type NetworkApart,
+  specWithDeferredAddresses,
+} from '../../model/services/deferred.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases/of-task.ts';
 import { hasWon } from '../../rows/records/claim.ts';
@@ -43,7 +47,10 @@ export interface LocalNetworkMember {
 
 /** The containers of one service on the overlay network: what it adds to the member sets. */
 export interface OverlayEndpoints {
+  /** of the service; absent for a plain container */
+  name?: string;
   networks: string[];
+  apart?: NetworkApart[];
   formerNetworks?: FormerNetworks;
   addresses: string[];
   /** those of the addresses whose containers have turned unhealthy */
@@ -111,7 +118,9 @@ export function serviceOverlayEndpoints(state: State, service: Service): Overlay
   const ports = [service.spec, ...specs, specWithDeferredAddresses(service)].flatMap(portsOf);
   const formerNetworks = formerNetworksOf(state, service, generationAt);
   return {
+    name: service.ownName,
     networks: activeNetworksOf(service),
+    ...(service.deferred?.apart && { apart: service.deferred.apart }),
     ...(formerNetworks && { formerNetworks }),
     addresses,
     ...(unhealthy.length > 0 && { unhealthy: unhealthy.sort() }),
@@ -145,16 +154,37 @@ function isTaskEnclosed({ spec, earlier }: Service, generation: Generation): boo
   return hasOnlyInternalNetworks(release?.spec ?? spec);
 }
 
+/** Lists the networks on which the containers reach anybody. */
+export const allNetworksOf = ({ networks, apart = [] }: OverlayEndpoints): string[] => [
+  ...networks,
+  ...apart.map(({ network }) => network),
+];
+
 /** Adds an entry for each container that has more networks than its service. */
 export const withFormerNetworks = (all: OverlayEndpoints): OverlayEndpoints[] => [
   all,
   ...Object.keys(all.formerNetworks ?? {}).map((address) => endpointsAt(all, address)),
 ];
 
+/**
+ * Adds a second network for each one that a service keeps apart from others. It has that service, and all
+ * members of the first but those others (rule C91).
+ */
+function withNetworksApart(all: readonly OverlayEndpoints[]): readonly OverlayEndpoints[] {
+  const nameOf = ({ network, from }: NetworkApart): string => `${network} without ${from.join()}`;
+  const kept = all.flatMap(({ apart = [] }) => apart);
+  if (kept.length === 0) return all;
+  return all.map((one) => {
+    const { name = '', networks, apart = [] } = one;
+    const shared = kept.filter(({ network, from }) => networks.includes(network) && !from.includes(name));
+    return { ...one, networks: [...networks, ...[...apart, ...shared].map(nameOf)] };
+  });
+}
+
 /** Collects the networks that this host's containers are on. Its kernel does not need the others. */
 export function buildMemberSets(placed: readonly OverlayEndpoints[], isOwn: (address: string) => boolean) {
   const networks = new Map<string, { members: Set<string>; targets: Set<number> }>();
-  for (const one of placed.flatMap(withFormerNetworks)) {
+  for (const one of withNetworksApart(placed.flatMap(withFormerNetworks))) {
     for (const name of one.networks) {
       const network = networks.get(name) ?? { members: new Set(), targets: new Set() };
       networks.set(name, network);

@@ -5,7 +5,7 @@
 import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { type OverlayEndpoints, withFormerNetworks } from './member-sets.ts';
+import { allNetworksOf, type OverlayEndpoints, withFormerNetworks } from './member-sets.ts';
 
 /** The addresses of one service, with the containers that take their connections. */
 export interface VipTranslation {
@@ -48,9 +48,11 @@ export function vipTranslationsFor({ network }: State, own: IpBlock): VipTransla
   const here = [...network.placed.values(), ...network.leaving.values()]
     .flatMap(withFormerNetworks)
     .filter(isHere);
-  const networks = new Set(here.flatMap((placed) => placed.networks));
+  const networks = new Set(here.flatMap(allNetworksOf));
+  const isReached = (one: OverlayEndpoints | undefined): boolean =>
+    one !== undefined && allNetworksOf(one).some((name) => networks.has(name));
   const reached = [...network.translations]
-    .filter(([id]) => network.placed.get(id)?.networks.some((name) => networks.has(name)))
+    .filter(([id]) => isReached(network.placed.get(id)))
     .sort(([a], [b]) => (a < b ? 1 : -1));
   return [...new Map(reached.map(([, translation]) => [translation.block, translation])).values()];
 }

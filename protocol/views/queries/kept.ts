@@ -9,7 +9,7 @@ import { withoutDigest } from '../../base/formats/image-name.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
-import { activeAliasesOf, activeNetworksOf } from '../../model/services/deferred.ts';
+import { activeAliasesOf, reachedNetworksOf } from '../../model/services/deferred.ts';
 import { specImage } from '../../model/services/image.ts';
 import { specWithWantedAddresses } from '../../model/services/owners.ts';
 import { portKey, publishedAddresses } from '../../model/services/published.ts';
@@ -42,7 +42,7 @@ function keptParts(state: State, service: Service): DeferredRemoval[] {
     ...partsOf('service', deferred?.pruned && !service.back ? [name] : []),
     ...partsOf('port', ingressPortsOf({ EndpointSpec: { Ports } }).map(portKey), addresses),
     ...partsOf('domain', routesOfReleases(releases).map(routeKey), addresses),
-    ...partsOf('network', activeNetworksOf(service), networksOf(file)),
+    ...partsOf('network', reachedNetworksOf(service), networksOf(file)),
     ...partsOf('alias', activeAliasesOf(service), aliasesOf(file)),
   ];
 }
