@@ -206,9 +206,8 @@ const loadTrees = (
   const binds = [...leftBehind, ...mounted].map((one) =>
     one.written.startsWith('.') ? { ...one, path: onHost(one.path), localPath: one.path } : one,
   );
-  const isPipeline = Boolean(options.env['CI']);
   if (!options.withoutFiles)
-    readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report, isPipeline });
+    readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report, env: options.env });
   resolveNetworking(project, report);
   resolveStartOrder(project, report);
   resolveSchedules(project, report);

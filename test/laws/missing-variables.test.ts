@@ -1,9 +1,9 @@
 /** A service loses no variable merely because this checkout lacks it, and no other deploy needs consent. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { decodeFileInput } from '../../agent/features/inputs/file-input.ts';
@@ -14,6 +14,9 @@ import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
 
 type Checkout = Pick<Options, 'env' | 'beside' | 'cwd'>;
 
+/** `ci-1` and `ci-2` are two checkouts of one user. */
+const userOf = (name: string): string => name.replace(/-\d$/, '');
+
 function oneStack() {
   const mesh = readyMesh(1, {
     image: (name) => (name.startsWith('bad') ? { exitMs: 100, exitCode: 1 } : {}),
@@ -21,7 +24,8 @@ function oneStack() {
   const host = hostOf(mesh, 1);
   /** Returns the text of the refusal, or null. */
   function deploy(file: string, checkout: Checkout, more: Partial<DeployCommand> = {}): string | null {
-    const { services, project, files } = load(file, { ...checkout, isUnprintable: true });
+    const env = { LOGNAME: userOf(basename(dirname(checkout.cwd ?? ''))), ...checkout.env };
+    const { services, project, files } = load(file, { ...checkout, env, isUnprintable: true });
     const stored = files.map(decodeFileInput);
     const answer = command(mesh, host, {
       command: 'deploy',
@@ -84,9 +88,6 @@ it('a deploy needs consent exactly if it lacks a variable that the running versi
   await fc.assert(law, { numRuns: 60 });
 }, 120_000);
 
-/** `ci-1` and `ci-2` are two checkouts of one user. */
-const userOf = (name: string): string => name.replace(/-\d$/, '');
-
 /** Makes a folder `project` for each name. */
 function checkouts(file: string, kind: 'untracked' | 'tracked' | 'without git', names: string[]): string[] {
   const root = mkdtempSync(join(tmpdir(), 'shoal-checkouts-'));
@@ -125,7 +126,7 @@ it.each([
       const holders = new Set<string>();
       for (const { at, line, confirm } of steps) {
         const cwd = folders[at]!;
-        const copy = kind === 'without git' ? cwd : userOf(names[at]!);
+        const copy = userOf(names[at]!);
         const before = specs();
         const refusal = deploy(
           web(`env_file: ${path}`),
@@ -146,12 +147,15 @@ it.each([
   120_000,
 );
 
-it('a pipeline with a new folder for each run may drop a line of the file that it generates', () => {
-  const [first, second] = checkouts('a.env', 'untracked', ['ci-1', 'ci-2']);
-  const { deploy } = oneStack();
-  deploy(web('env_file: a.env'), { cwd: first, beside: { 'a.env': 'A=1\nKEY=one' } });
-  expect(deploy(web('env_file: a.env'), { cwd: second, beside: { 'a.env': 'A=2' } })).toBeNull();
-});
+it.each(['untracked', 'without git'] as const)(
+  'a script with a new folder for each run may drop a line of the file that it writes: %s',
+  (kind) => {
+    const [first, second] = checkouts('a.env', kind, ['ci-1', 'ci-2']);
+    const { deploy } = oneStack();
+    deploy(web('env_file: a.env'), { cwd: first, beside: { 'a.env': 'A=1\nKEY=one' } });
+    expect(deploy(web('env_file: a.env'), { cwd: second, beside: { 'a.env': 'A=2' } })).toBeNull();
+  },
+);
 
 const [WHOLE, PARTIAL] = [{ 'a.env': 'A=1\nKEY=one' }, { 'a.env': 'A=1' }];
 
@@ -167,20 +171,12 @@ it.each(['untracked', 'without git'] as const)(
 );
 
 it('all runs of a pipeline have one copy, without git too', () => {
-  const [first, second, ann] = checkouts('a.env', 'without git', ['ci-1', 'ci-2', 'ann']);
+  const [first, second, ann] = checkouts('a.env', 'without git', ['runner', 'other', 'ann']);
   const { deploy } = oneStack();
   const env = { CI: 'true' };
   deploy(web('env_file: a.env'), { cwd: first, env, beside: WHOLE });
   expect(deploy(web('env_file: a.env'), { cwd: ann, beside: PARTIAL })).toContain('would lose KEY');
   expect(deploy(web('env_file: a.env'), { cwd: second, env, beside: PARTIAL })).toBeNull();
-});
-
-it('the releases of a script share an env file that they link to', () => {
-  const [shared, ...releases] = checkouts('a.env', 'without git', ['shared', 'one', 'two']);
-  for (const cwd of releases) symlinkSync(join(shared!, 'a.env'), join(cwd, 'b.env'));
-  const { deploy } = oneStack();
-  deploy(web('env_file: b.env'), { cwd: releases[0], beside: { 'b.env': 'A=1\nKEY=one' } });
-  expect(deploy(web('env_file: b.env'), { cwd: releases[1], beside: { 'b.env': 'A=1' } })).toBeNull();
 });
 
 it('a variable that has moved into the compose file may leave it', () => {

@@ -18,7 +18,7 @@ import { noteUse } from '../read/variable-uses.ts';
 import { ComposeError, createReport, note, problem, type Report } from '../report.ts';
 import { absolutePath, type PathContext } from './folders.ts';
 
-type Caller = PathContext & { isPipeline?: boolean };
+type Caller = PathContext & { env?: NodeJS.ProcessEnv };
 
 /** Reads the text of a file. Undefined if there is none, with a problem unless the file may be missing. */
 const readSource = (
@@ -59,7 +59,7 @@ const readPairs = (
   file: EnvFileDraft,
   key: string,
   lookup: Lookup,
-  { cwd, home, report, isPipeline = false }: Caller,
+  { cwd, home, report, env = {} }: Caller,
   onUnset?: OnUnset,
 ): Map<string, string> => {
   const path = absolutePath(file.folder, file.path, home);
@@ -80,7 +80,7 @@ const readPairs = (
   // An optional file gives its variables up by being empty.
   if (!key.endsWith('env_file') || !(file.isRequired || text.trim())) return values;
   // A line that a colleague's copy lacks is nobody's edit, so the agent must know whose copy this is.
-  const copy = report.copies.getOrInsertComputed(path, () => untrackedCopyOf(path, file.folder, isPipeline));
+  const copy = report.copies.getOrInsertComputed(path, () => untrackedCopyOf(path, file.folder, env));
   const untrackedFile = copy && { path: file.path, copy, names: [...values.keys()] };
   if (untrackedFile) noteUse(report, key, { set: [], unset: [], around: [], untrackedFile });
   return values;
