@@ -63,6 +63,20 @@ describe.each([
     expect(begin(mesh, [db, web('two')])[1]).toMatchObject({ service: 's_web', result: 'unchanged' });
   });
 
+  it('the service can be scaled, rolled back and edited', () => {
+    const mesh = withoutDatabase();
+    expect(deployFile(mesh, [web('three')], NO_DEPS)).toBe(true);
+    order(mesh, { command: 'rollback', service: 's_web' });
+    runFor(mesh, 30_000);
+    order(mesh, { command: 'scale', service: 's_web', replicas: 2 });
+    runFor(mesh, 15_000);
+    expect(images(mesh)).toEqual(['web:two', 'web:two']);
+    const change = { image: 'web:four' };
+    order(mesh, { command: 'update', service: 's_web', change });
+    runFor(mesh, 60_000);
+    expect(images(mesh)).toEqual(['web:four', 'web:four']);
+  });
+
   it('the order holds again once the dependency runs', () => {
     const mesh = withoutDatabase();
     deployFile(mesh, [db], { named: ['s_db'], alsoInFile: ['s_web'] });
