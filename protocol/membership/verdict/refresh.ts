@@ -108,7 +108,10 @@ function isUndecided({ peer, before }: Judged, hostChanges: number): boolean {
  */
 function noteFailed(state: State, host: HostId, peer: PeerState): void {
   if (peer.state === 'failed') peer.failedIncarnation = hostBody(state, host)?.incarnation ?? 0;
-  else if (peer.state !== 'unknown') peer.failedIncarnation = null;
+  else if (peer.state !== 'unknown' && peer.failedIncarnation !== null) {
+    peer.failedIncarnation = null;
+    peer.returnedAt = state.now;
+  }
 }
 
 function noteAccused(state: State, host: HostId, peer: PeerState): void {
@@ -125,11 +128,13 @@ function noteAccused(state: State, host: HostId, peer: PeerState): void {
 }
 
 /**
- * Notes when the record of a new agent start arrived. After a reboot or an engine restart, the host gets time
- * to resume its tasks (rule C4).
+ * Notes when the record of a new incarnation or agent start arrived. After a reboot or an engine restart, the
+ * host gets time to resume its tasks (rule C4).
  */
 function noteStart(state: State, host: HostId, peer: PeerState): void {
   const body = hostBody(state, host);
+  if (body && body.incarnation > (peer.judgedIncarnation ?? body.incarnation)) peer.renewedAt = state.now;
+  peer.judgedIncarnation = body?.incarnation;
   if (body?.nonce !== peer.agentStart.nonce) peer.agentStart = { nonce: body?.nonce, at: state.now };
   if (body?.boot === peer.lastStart?.boot && body?.engineStart === peer.lastStart?.engineStart) return;
   peer.lastStart = body ?? null;

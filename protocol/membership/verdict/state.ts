@@ -56,6 +56,11 @@ export interface PeerState {
   heardIncarnation: number;
   /** incarnation at which the host was judged failed; kept until it refutes or is heard */
   failedIncarnation: number | null;
+  /** when its last failure ended here, and when its record last came with a higher incarnation (rule V39) */
+  returnedAt: Millis;
+  renewedAt: Millis;
+  /** the incarnation in its record when it was last judged */
+  judgedIncarnation: number | undefined;
   /** when other hosts may take the slots of this failed host; infinite for all others */
   opensAt: Millis;
   /**
@@ -274,6 +279,9 @@ export const createPeer = (now: Millis): PeerState => ({
   accusedAt: null,
   heardIncarnation: 0,
   failedIncarnation: null,
+  returnedAt: Number.NEGATIVE_INFINITY,
+  renewedAt: Number.NEGATIVE_INFINITY,
+  judgedIncarnation: undefined,
   opensAt: Number.POSITIVE_INFINITY,
   changedAtHostChanges: 0,
   verdictChanges: 0,
