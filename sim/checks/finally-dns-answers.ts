@@ -10,12 +10,13 @@ import { answered, isHalfBroken, isNear, serving } from './truth.ts';
 
 /**
  * Each host's DNS, asked through a real zone, gives the addresses of exactly those hosts where the service
- * runs. On the overlay network it gives the addresses of the containers there, one for each slot.
+ * runs. On the overlay network it gives the addresses of the containers there, one for each slot. It leaves
+ * out other sites while a task serves at the host's own.
  */
 export const dnsAnswers: Check = {
   name: 'DNS answers match what runs',
   when: 'finally',
-  source: 'rule P4',
+  source: 'rules P4, N26',
   look: (mesh) => alive(mesh).flatMap((host) => askAll(mesh, host)),
 };
 
@@ -80,12 +81,18 @@ function askAll(mesh: Mesh, host: Host): string[] {
       serving(machine).filter(
         (one) => slotService(one.claim) === service.id && !isInReserve(mesh, host, one),
       );
-    const wanted = near.flatMap((machine) => addressesOn(machine, inUse(machine), isFlat)).sort();
+    const addressesAt = (some: Host[]): string[] =>
+      some.flatMap((machine) => addressesOn(machine, inUse(machine), isFlat)).sort();
+    const isLocal = ({ id }: Host): boolean =>
+      mesh.net.paths.home.has(id) === mesh.net.paths.home.has(host.id);
+    const local = addressesAt(near.filter(isLocal));
+    const wanted = local.length > 0 ? local : addressesAt(near);
     const name = `${service.name}.${config.domain}`;
     const answers = addressesOf(zone, name, isFlat ? host.address : STRANGER);
     if (answers === null) return [`${host.name} does not know ${service.name}`];
     const got = answers.filter((address) => !open.some((machine) => isOf(machine, address))).sort();
-    return got.join() === wanted.join()
+    const isLeftToOpen = local.length === 0 && got.length === 0 && answers.length > 0;
+    return got.join() === wanted.join() || (isLeftToOpen && open.some(isLocal) && !near.some(isLocal))
       ? []
       : [`${host.name} answers [${got}] for ${service.name}, which runs at [${wanted}]`];
   });
