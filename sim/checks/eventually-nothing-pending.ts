@@ -2,8 +2,9 @@ import type { ClaimWork } from '../../protocol/auction/claims/work.ts';
 import { isKeptForRollback } from '../../protocol/auction/slots/rollout-rows.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
-import { alive, stateOf } from '../mesh/mesh.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
+import { lacksLease } from './truth.ts';
 
 /** No command, row or container waits for anything any more. */
 export const nothingPending: Check = {
@@ -11,7 +12,7 @@ export const nothingPending: Check = {
   when: 'eventually',
   source: 'rule P10',
   look: (mesh) =>
-    alive(mesh).flatMap((host) => pendingOf(stateOf(host)).map((what) => `${host.name}: ${what}`)),
+    alive(mesh).flatMap((host) => pendingOf(mesh, stateOf(host)).map((what) => `${host.name}: ${what}`)),
 };
 
 /**
@@ -26,8 +27,10 @@ const unsettled = (state: State): ClaimWork[] =>
       entriesOf(state.table, 'claim', slot).some(isKeptForRollback),
   );
 
-function pendingOf(state: State): string[] {
-  const works = [...state.local.work.values()].filter((work) => work.phase !== 'up');
+function pendingOf(mesh: Mesh, state: State): string[] {
+  const works = [...state.local.work.values()].filter(
+    ({ phase, slot }) => phase !== 'up' && !(phase === 'clearing' && lacksLease(mesh, state, slot)),
+  );
   return [
     ...works.map((work) => `${work.slot} is ${work.phase}`),
     ...unsettled(state).map(({ slot }) => `${slot} may still return to its old version`),

@@ -6,7 +6,7 @@ import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { fillableSlots, isUnreported, standIns } from './admitted.ts';
 import type { Check } from './check.ts';
-import { isBeyondHelp, isHalfBroken, isSucceeded } from './truth.ts';
+import { isBeyondHelp, isHalfBroken, isSucceeded, lacksLease } from './truth.ts';
 
 /** Every agent's DNS names one endpoint for each wanted slot, and a running container is behind each. */
 export const oneEndpoint: Check = {
@@ -29,6 +29,7 @@ function faultsOf(mesh: Mesh, host: Host): string[] {
     ]);
     const wanted = [...slots]
       .filter((slot) => !isBeyondHelp(mesh, slot) && !isUnreported(mesh, state, service, slot))
+      .filter((slot) => !lacksLease(mesh, state, slot))
       .map(named)
       .sort()
       .join();

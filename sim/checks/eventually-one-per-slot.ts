@@ -6,7 +6,7 @@ import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { fillableSlots, standIns } from './admitted.ts';
 import type { Check } from './check.ts';
-import { isBeyondHelp, isHalfBroken, isHeardOf, isNear } from './truth.ts';
+import { isBeyondHelp, isHalfBroken, isHeardOf, isNear, lacksLease } from './truth.ts';
 
 /** Each wanted slot has one container of the wanted generation, and no other container of the mesh runs. */
 export const onePerSlot: Check = {
@@ -21,6 +21,7 @@ export const onePerSlot: Check = {
     const missing = [...wanted]
       .filter((claim) => !found.has(claim) && !isBeyondHelp(mesh, splitClaimId(claim).slot))
       .filter((claim) => !isRenewedUnheard(mesh, claim))
+      .filter((claim) => !lacksLease(mesh, stateOf(first), splitClaimId(claim).slot))
       .map((claim) => `${claim}: no container`);
     // A host that cannot act does not stop containers that should end.
     const extra = [...found]

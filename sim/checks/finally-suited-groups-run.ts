@@ -18,7 +18,7 @@ import {
   waitingTasks,
   wantedTasks,
 } from './suitable.ts';
-import { isHalfBroken } from './truth.ts';
+import { isHalfBroken, lacksLease } from './truth.ts';
 
 /**
  * A wanted group whose dependencies are met runs if an active host suits it and has room, and no data binds
@@ -39,6 +39,7 @@ export const suitedGroupsRun: Check = {
       const group = wanted.filter((task) => colocatedSlots(state, slot).includes(task.slot));
       if (group.some((task) => stuck.includes(task.slot) || !areDependenciesMet(mesh, state, task)))
         return [];
+      if (group.some((task) => lacksLease(mesh, state, task.slot))) return [];
       const host = alive(mesh).find((one) => canRun(mesh, state, one, group));
       return host
         ? `${service.name}.${slotIndex(slot)} does not run, though ${host.name} suits its group`

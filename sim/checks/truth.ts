@@ -6,7 +6,10 @@ import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
+import { presentHosts } from '../../protocol/membership/verdict/view.ts';
 import { isReleaseGroup } from '../../protocol/model/services/releases/record.ts';
+import { fenceSuccessors } from '../../protocol/model/volumes/fenced.ts';
+import { slotVolumes } from '../../protocol/model/volumes/of-slot.ts';
 import type { ZoneService, ZoneTask } from '../../protocol/network/dns/zone-view.ts';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import type { RowEntry } from '../../protocol/rows/records/kind.ts';
@@ -47,6 +50,22 @@ export function isHalfBroken(mesh: Mesh, host: Host): boolean {
 export function isBeyondHelp(mesh: Mesh, slot: string): boolean {
   const host = mesh.hosts.find(({ id }) => id === slotIndex(slot));
   return host !== undefined && isHalfBroken(mesh, host);
+}
+
+/**
+ * True if the slot's task can get no lease for a fenced volume: neither a majority of the hosts answers, nor
+ * all its failover candidates (rule F8).
+ */
+export function lacksLease(mesh: Mesh, state: State, slot: string): boolean {
+  const service = state.services.get(slotService(slot));
+  const answers = (id: HostId): boolean =>
+    mesh.hosts.some((host) => {
+      const how = mesh.outside.get(host);
+      return host.id === id && host.agent !== null && how !== 'cut' && how !== 'frozen';
+    });
+  const present = presentHosts(state);
+  if (!service || 2 * present.filter(answers).length > present.length) return false;
+  return slotVolumes(state, service, slot).some(({ name }) => !fenceSuccessors(state, name).every(answers));
 }
 
 /** True if the host can tell what became of the service. After a lost store, only other hosts know. */
