@@ -27,6 +27,7 @@ import { OPERATIONS } from '../workload/index.ts';
 import { removeRivals } from '../workload/rivals.ts';
 import { untilLastTickMs } from '../workload/schedule.ts';
 import { dataRows } from '../workload/standbys.ts';
+import { fetchStrandedVolumes } from '../workload/stranded-volumes.ts';
 import { withoutAmbient } from '../world/guard.ts';
 import { at, START_MS, streamOf } from '../world/world.ts';
 import { type Action, pick, type Recording, type SimEvent } from './event.ts';
@@ -283,6 +284,7 @@ function settle(mesh: Mesh, from: Millis): Millis {
     mesh.world.now - from < leastMs || longestAsideMs(mesh) > 0 || isPlacing(mesh) || !isAtRest(mesh);
   while (isWaiting() && mesh.world.now - from < limitMs) {
     removeRivals(mesh);
+    fetchStrandedVolumes(mesh);
     runFor(mesh, LOOK_EVERY_MS);
   }
   return mesh.world.now - from;
