@@ -49,13 +49,14 @@ export function isSubjectRemoved(state: State, member: About): boolean {
 
 /**
  * True if only a majority of the hosts may resolve this problem. A minority may be cut off together with the
- * failed host, which the others then still cannot reach.
+ * host, which the others then still cannot reach. They report its failure in the same incident, whatever that
+ * incident began with.
  */
 export const needsMajorityToResolve = (
   state: State,
   incident: Incident | undefined,
   member: About,
-): boolean => member.kind === 'host-failed' && !incident?.isOfMinority && !isSubjectRemoved(state, member);
+): boolean => member.key.startsWith('host:') && !incident?.isOfMinority && !isSubjectRemoved(state, member);
 
 /**
  * True if a problem that is not listed any more may only be hidden: its host is away, or its service is
