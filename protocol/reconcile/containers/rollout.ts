@@ -17,7 +17,7 @@ import {
   updateConfigStamp,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
-import { type SlotView, servingClaim } from '../../auction/slots/slots.ts';
+import { isSlotDesired, type SlotView, servingClaim, viewSlot } from '../../auction/slots/slots.ts';
 import { blockingUpdate } from '../../auction/updates/broken-first.ts';
 import { otherClusterMembers } from '../../auction/updates/cluster.ts';
 import {
@@ -45,6 +45,7 @@ import { claimsOfHost, lacksAgentOrEngine } from '../../membership/verdict/endpo
 import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { changeAllowsDowntime } from '../../model/services/downtime.ts';
+import { colocationLeader } from '../../model/services/groups.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -108,8 +109,10 @@ function nextSlots(state: State, service: Service, watched: Watched, failed: Upd
   if (pending.length === 0) return [];
   const next = hasDisruptionBudget(service) ? pending.filter((slot) => !servingClaim(state, slot)) : [];
   const allowed = new Set([...rolloutAllowedSlots(state, service), ...next]);
+  // Without a failure action no failure is passed over, not even one that another steward has recorded.
+  const isPassedOver = (slot: Slot): boolean => watched.policy.onFailure !== 'wait' && failed.slots.has(slot);
   const busyViews = watched.views.filter(
-    (view) => !failed.slots.has(view.slot) && isBusy(state, service, watched, view, allowed),
+    (view) => !isPassedOver(view.slot) && isBusy(state, service, watched, view, allowed),
   );
   const busy = new Set(busyViews.map(({ slot }) => slot));
   const isFull = (): boolean => busy.size >= watched.policy.parallelism;
@@ -250,7 +253,16 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
   if (blocked) return true;
   // Ignore pauses after failures. Otherwise a version that always fails would replace one task after the
   // other (rule P8).
-  return eligibleHosts(state, service, slot, 'pause').length > 0;
+  return eligibleHosts(state, service, slot, 'pause').length > 0 || awaitsLeader(state, slot);
+}
+
+/** Returns true if the slot's leader is about to get a host, which then takes this slot too (rule C40). */
+function awaitsLeader(state: State, slot: Slot): boolean {
+  const leader = colocationLeader(state, slot);
+  const service = leader === slot ? undefined : state.services.get(slotService(leader));
+  if (!service || !isSlotDesired(state, service, leader)) return false;
+  const view = viewSlot(state, service, leader);
+  return view.holder === undefined && isOnItsWay(state, service, view);
 }
 
 /** Writes that these slots may move to the wanted generation. */
