@@ -27,8 +27,8 @@ export const returnedAccusers = (state: State, host: HostId, votes: Votes): Host
   );
 
 /**
- * True if the accusations need not wait for this host's own watch: an observer that was never away agrees, the
- * host has failed already, or it has itself come back or refuted lately.
+ * True if the accusations need not wait for this host's own watch: an observer that was never away agrees,
+ * the host has failed already, or it has itself come back or refuted lately.
  */
 export const isAccusedInEarnest = (state: State, host: HostId, peer: PeerState, votes: Votes): boolean =>
   peer.failedIncarnation !== null ||
