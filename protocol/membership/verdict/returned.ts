@@ -7,6 +7,7 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import type { VoteBody } from '../../rows/records/alert.ts';
 import { currentObservers } from './observers.ts';
+import { dialAddressOf } from './reachability.ts';
 import type { PeerState } from './state.ts';
 
 /** Time that even overloaded hosts need at most to exchange accusations and answers after a heal. */
@@ -28,9 +29,10 @@ export const returnedAccusers = (state: State, host: HostId, votes: Votes): Host
 
 /**
  * True if the accusations need not wait for this host's own watch: an observer that was never away agrees,
- * the host has failed already, or it has itself come back or refuted lately.
+ * the host has failed already, it has itself come back or refuted lately, or no way leads to it from here.
  */
 export const isAccusedInEarnest = (state: State, host: HostId, peer: PeerState, votes: Votes): boolean =>
   peer.failedIncarnation !== null ||
   isLately(state, Math.max(peer.returnedAt, peer.renewedAt)) ||
+  dialAddressOf(state, host) === undefined ||
   missingObservers(state, host, votes).length > returnedAccusers(state, host, votes).length;

@@ -128,6 +128,23 @@ it("changes the way to other hosts with this host's own site (rule V32)", () => 
   expect(dialledBy(rented)).not.toEqual([addressInBlock(nas.net.block!, 0)]);
 });
 
+it('believes returned observers at once about a host that it cannot probe (rule V39)', () => {
+  const mesh = readyMesh(7, { range, home: ['h2', 'h3', 'h4', 'h5', 'h6'] });
+  const lost = hostOf(mesh, 2);
+  const isAloof = (host: Host) => !neighboursOf(stateOf(host)).observed.includes(lost.id);
+  const judge = mesh.hosts.slice(2, 6).find(isAloof)!;
+  const set = { [HOST_SITE_LABEL]: 'barn' };
+  commandOk(mesh, judge, { command: 'setHostLabels', host: judge.name, set, remove: [] });
+  runFor(mesh, 10_000);
+  const state = stateOf(judge);
+  for (const [id, peer] of state.membership.peers)
+    if (id === lost.id) peer.provenAddress = null;
+    else peer.returnedAt = state.now;
+  cutPower(lost);
+  expect(dialAddressOf(state, lost.id)).toBeUndefined();
+  expect(verdictsDuring(mesh, 15_000, judge, lost)).toContain('failed');
+});
+
 it('dials a second site behind NAT only at an address from which it was heard (rule V32)', () => {
   const mesh = readyMesh(3, { range, home: ['h2', 'h3'] });
   const [nas, other] = [hostOf(mesh, 2), hostOf(mesh, 3)];
