@@ -114,7 +114,7 @@ function watchSlot(state: State, service: Service, watch: UpdateWatch, view: Slo
   const isUp = isHealthy(body) && !hasEndedBadly(body);
   // The count of restarts shows a failure whose row came and went unseen.
   const attempts = Math.max(task.attempts, body?.attempts ?? 0);
-  if (attempts > task.attempts || isOverdue || (!isUp && hasFailed(state, service, slot))) {
+  if (attempts > task.attempts || isOverdue || (!isUp && hasNewTaskFailed(state, service, slot))) {
     const ranMs = task.upAt === null ? 0 : state.now - task.upAt;
     const leastMs = Math.max(task.recoveryMs, watch.firstMs, state.config.tunables.steadyMs);
     task.recoveryMs = Math.max(leastMs, Math.min(MAX_RECOVERY_MS, 2 * ranMs));
@@ -132,7 +132,7 @@ function watchSlot(state: State, service: Service, watch: UpdateWatch, view: Slo
 /**
  * The steward's note outlasts a reboot or the loss of a host, after which the failed claim counts no more.
  */
-function hasFailed(state: State, service: Service, slot: Slot): boolean {
+export function hasNewTaskFailed(state: State, service: Service, slot: Slot): boolean {
   return triesOf(state, service, slot).failed !== undefined || updateFailures(state, service).slots.has(slot);
 }
 

@@ -11,6 +11,7 @@ import {
   holderMayRollBack,
   isSlotFallingBack,
   isUpdateGivenUp,
+  isUpdatePaused,
   rolloutAllowedSlots,
   slotsStandingBy,
   type UpdateFailures,
@@ -28,6 +29,7 @@ import {
 import { slotsStillStandingBy, slotsToOverlap } from '../../auction/updates/overlap.ts';
 import { isWaitingAddedReplica } from '../../auction/updates/waiting-replica.ts';
 import {
+  hasNewTaskFailed,
   hasUnrecoveredTask,
   isHostlessTooLong,
   isNewlyHealthy,
@@ -262,7 +264,15 @@ function awaitsLeader(state: State, slot: Slot): boolean {
   const service = leader === slot ? undefined : state.services.get(slotService(leader));
   if (!service || !isSlotDesired(state, service, leader)) return false;
   const view = viewSlot(state, service, leader);
-  return view.holder === undefined && isOnItsWay(state, service, view);
+  if (view.holder || hasNewTaskFailed(state, service, leader)) return false;
+  return (view.open || !isUpdateHeld(state, service)) && isOnItsWay(state, service, view);
+}
+
+/** Returns true if the update has paused or waits for that of another service, which may last for ever. */
+function isUpdateHeld(state: State, service: Service): boolean {
+  const { slots, isOfRequests } = updateFailures(state, service);
+  const isPaused = isOfRequests || isUpdatePaused(service, slots.size, service.slots.length);
+  return isPaused || blockingUpdate(state, service) !== null;
 }
 
 /** Writes that these slots may move to the wanted generation. */

@@ -63,6 +63,31 @@ it('runs them on one host, which also suits those that follow', () => {
   expect(third?.[1]).toEqual(['app', 'fpm', 'web']);
 });
 
+it('updates the followers that it can while the update of their leaders is paused', () => {
+  const mesh = readyMesh(3);
+  const spec = (name: string, TaskTemplate: ServiceSpec['TaskTemplate']): ServiceSpec =>
+    serviceSpec(name, 3, { TaskTemplate, EndpointSpec: {} });
+  const client = (Image: string, Constraints: string[]): ServiceSpec =>
+    spec('client', {
+      ContainerSpec: { Image, Labels: { 'shoal.joins': 'network=vpn' } },
+      Placement: { Constraints },
+    });
+  deploy(mesh, hostOf(mesh, 1), spec('vpn', { ContainerSpec: { Image: 'vpn:1' } }));
+  deploy(mesh, hostOf(mesh, 1), client('client:1', []));
+  atRest(mesh, 10_000);
+  for (const { engine } of mesh.hosts) engine.world.image = (name) => ({ missing: name === 'vpn:2' });
+  deploy(mesh, hostOf(mesh, 1), {
+    ...spec('vpn', { ContainerSpec: { Image: 'vpn:2' } }),
+    UpdateConfig: { FailureAction: 'pause', Order: 'start-first' },
+  });
+  runFor(mesh, 30_000);
+  const last = mesh.hosts.find(({ engine }) => running(engine).some(({ name }) => name.startsWith('vpn.3')))!;
+  deploy(mesh, hostOf(mesh, 1), client('client:2', [`node.hostname==${last.name}`]));
+  runFor(mesh, 30_000);
+  const images = running(last.engine).map(({ name }) => last.engine.containers.get(name)!.plan.image);
+  expect(images).toContain('client:2');
+});
+
 it('moves them together when their host is lost', () => {
   const mesh = readyMesh(3);
   deploy(mesh, hostOf(mesh, 1), serviceSpec('vpn', 1));
