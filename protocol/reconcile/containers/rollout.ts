@@ -11,13 +11,14 @@ import {
   holderMayRollBack,
   isSlotFallingBack,
   isUpdateGivenUp,
+  isUpdatePaused,
   rolloutAllowedSlots,
   slotsStandingBy,
   type UpdateFailures,
   updateConfigStamp,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
-import { type SlotView, servingClaim } from '../../auction/slots/slots.ts';
+import { isSlotDesired, type SlotView, servingClaim, viewSlot } from '../../auction/slots/slots.ts';
 import { blockingUpdate } from '../../auction/updates/broken-first.ts';
 import { otherClusterMembers } from '../../auction/updates/cluster.ts';
 import {
@@ -28,6 +29,7 @@ import {
 import { slotsStillStandingBy, slotsToOverlap } from '../../auction/updates/overlap.ts';
 import { isWaitingAddedReplica } from '../../auction/updates/waiting-replica.ts';
 import {
+  hasNewTaskFailed,
   hasUnrecoveredTask,
   isHostlessTooLong,
   isNewlyHealthy,
@@ -45,6 +47,7 @@ import { claimsOfHost, lacksAgentOrEngine } from '../../membership/verdict/endpo
 import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { changeAllowsDowntime } from '../../model/services/downtime.ts';
+import { colocationLeader } from '../../model/services/groups.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -108,8 +111,10 @@ function nextSlots(state: State, service: Service, watched: Watched, failed: Upd
   if (pending.length === 0) return [];
   const next = hasDisruptionBudget(service) ? pending.filter((slot) => !servingClaim(state, slot)) : [];
   const allowed = new Set([...rolloutAllowedSlots(state, service), ...next]);
+  // Without a failure action no failure is passed over, not even one that another steward has recorded.
+  const isPassedOver = (slot: Slot): boolean => watched.policy.onFailure !== 'wait' && failed.slots.has(slot);
   const busyViews = watched.views.filter(
-    (view) => !failed.slots.has(view.slot) && isBusy(state, service, watched, view, allowed),
+    (view) => !isPassedOver(view.slot) && isBusy(state, service, watched, view, allowed),
   );
   const busy = new Set(busyViews.map(({ slot }) => slot));
   const isFull = (): boolean => busy.size >= watched.policy.parallelism;
@@ -250,7 +255,24 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
   if (blocked) return true;
   // Ignore pauses after failures. Otherwise a version that always fails would replace one task after the
   // other (rule P8).
-  return eligibleHosts(state, service, slot, 'pause').length > 0;
+  return eligibleHosts(state, service, slot, 'pause').length > 0 || awaitsLeader(state, slot);
+}
+
+/** Returns true if the slot's leader is about to get a host, which then takes this slot too (rule C40). */
+function awaitsLeader(state: State, slot: Slot): boolean {
+  const leader = colocationLeader(state, slot);
+  const service = leader === slot ? undefined : state.services.get(slotService(leader));
+  if (!service || !isSlotDesired(state, service, leader)) return false;
+  const view = viewSlot(state, service, leader);
+  if (view.holder || hasNewTaskFailed(state, service, leader)) return false;
+  return (view.open || !isUpdateHeld(state, service)) && isOnItsWay(state, service, view);
+}
+
+/** Returns true if the update has paused or waits for that of another service, which may last for ever. */
+function isUpdateHeld(state: State, service: Service): boolean {
+  const { slots, isOfRequests } = updateFailures(state, service);
+  const isPaused = isOfRequests || isUpdatePaused(service, slots.size, service.slots.length);
+  return isPaused || blockingUpdate(state, service) !== null;
 }
 
 /** Writes that these slots may move to the wanted generation. */
