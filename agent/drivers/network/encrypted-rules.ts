@@ -29,7 +29,7 @@ export const wireGuardSources = (peers: readonly OverlayPeer[]): string[] =>
  * takes. So the source is always set. That spoils the UDP checksum where the inner one is offloaded, so the
  * receiver clears it: WireGuard has checked the packet already.
  *
- * Packets for a host without a route, such as one that has failed, would leave by the default route. The last
+ * Packets for a host whose route is not made yet, or was deleted, would leave by the default route. The last
  * chain runs after masquerading, so every packet that still has an address of the mesh is one of them. It
  * also lowers TCP's segment size, since a client outside may get no ICMP (rule X4). And it drops this host's
  * errors about a client's packet from the tunnel, which would quote that packet outside.

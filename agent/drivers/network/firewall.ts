@@ -85,13 +85,14 @@ table ip ${NFT_TABLE} {
     ${ofStrangers} drop
     ${MATCH_FROM_CLONES} goto clone_input
   }
+  ${FAILED_CHAIN}
   chain forward {
     type filter hook forward priority -10; policy accept;
     ${ofStrangers} ip daddr @hosts drop
     ct direction reply accept
     ${MATCH_TO_SERVICE_IPS} goto translated
     ${repeatedToLeaving} goto refuse
-    ${openToFailed} goto refuse
+    ${toFailed} jump failed
     ${matchOutOfWindow(plan)} drop
     ${MATCH_FROM_CLONES} goto clone_forward
     ${MATCH_BRIDGED_MULTICAST} accept
@@ -148,11 +149,14 @@ const byWrongDevice = `udp dport ${VXLAN_PORT} ip saddr @hosts fib saddr . iif o
 const repeatedToLeaving =
   'ct state new ct status & (confirmed | dnat) == confirmed meta l4proto tcp ip daddr @nameless';
 
-/**
- * Matches open connections to containers of failed hosts. TCP treats an ICMP error as temporary, so only a
- * reset ends them (rule L11).
- */
-const openToFailed = `ip daddr ${NFT_BLOCK_MASK} != @present ip daddr ${NFT_BLOCK_MASK} == @blocks oifname != { ${quotedList(BRIDGES)} } meta l4proto tcp ct state established`;
+/** Matches packets to containers of failed hosts. */
+const toFailed = `ip daddr ${NFT_BLOCK_MASK} != @present ip daddr ${NFT_BLOCK_MASK} == @blocks oifname != { ${quotedList(BRIDGES)} }`;
+
+/** TCP treats an ICMP error as temporary, so only a reset ends an open connection (rule L11). */
+const FAILED_CHAIN = `chain failed {
+    meta l4proto tcp ct state established goto refuse
+    iifname { ${quotedList(BRIDGES)} } reject with icmp type host-unreachable
+  }`;
 
 /**
  * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The
@@ -165,8 +169,8 @@ function shortWays({ block }: OverlayPlan, links: readonly string[]): string {
 }
 
 /**
- * Drops packets with our addresses that come from foreign devices, and rejects those to hosts that are gone,
- * which would otherwise leave by the default route.
+ * Drops packets with our addresses that come from foreign devices, and rejects those whose route is
+ * missing, which would otherwise leave by the default route.
  */
 function waysOf(links: readonly string[]): string {
   const ways = quotedList([...OVERLAY_DEVICES, ...links]);

@@ -52,6 +52,7 @@ export async function readTunnelState(): Promise<TunnelState> {
 }
 
 function routeText({ dst, gateway, dev, prefsrc, flags, metrics }: z.infer<typeof routes>[number]) {
+  if (gateway === undefined) return `${dst} dev ${dev}`;
   const onlink = flags?.includes('onlink') ? ' onlink' : '';
   return `${dst} via ${gateway} dev ${dev}${onlink} src ${prefsrc} mtu ${metrics?.[0]?.mtu}`;
 }

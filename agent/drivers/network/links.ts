@@ -122,6 +122,10 @@ async function hasVmxnet3(): Promise<boolean> {
 /**
  * Lists the entries for the other hosts' blocks. A block that is already a network of this host keeps its
  * route, which may be the host's only way to others.
+ *
+ * A block without a peer, as of a failed host, leads into the tunnel too. No neighbour answers there, so its
+ * packets stay off the default route even without the firewall (rule X3). An `unreachable` route would hide
+ * them from the firewall, which resets their connections (rule L11).
  */
 export function wantedTunnelEntries(plan: OverlayPlan, subnets = ownSubnets()): TunnelEntries {
   const gateway = addressInBlock(plan.block, 1);
@@ -142,6 +146,9 @@ export function wantedTunnelEntries(plan: OverlayPlan, subnets = ownSubnets()): 
     const mtu = link ? peer.mtu : peer.mtu - VXLAN_OVERHEAD;
     links.routes.push(`${blockCidr(peer.block)} ${via} src ${gateway} mtu ${mtu}`);
   }
+  const routed = new Set([plan.block, ...elsewhere, ...plan.peers.map(({ block }) => block)]);
+  for (const block of plan.leased)
+    if (!routed.has(block)) links.routes.push(`${blockCidr(block)} dev ${VXLAN_DEVICE}`);
   return links;
 }
 

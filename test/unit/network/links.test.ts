@@ -40,6 +40,12 @@ describe('routes', () => {
     expect(directRouteDevices(changing(true), LAN)).toEqual(['eth0']);
   });
 
+  it("lead nowhere for a failed host, unless its block is one of the host's own networks (rule X3)", () => {
+    expect(wantedTunnelEntries(planWith([]), LAN).routes).toEqual(['10.208.2.0/24 dev shoalvx']);
+    const own = { device: 'eth1', subnet: parseSubnet('10.208.2.7/24')! };
+    expect(wantedTunnelEntries(planWith([]), [own]).routes).toEqual([]);
+  });
+
   it('avoid blocks to which the host already has a more specific route', () => {
     const peers = [peer({}), peer({ block: blockAt('10.208.3.0') })];
     const routes = ['10.0.0.0/8', '10.208.2.128/25', '192.168.0.0/24'].map((text) => parseSubnet(text)!);
