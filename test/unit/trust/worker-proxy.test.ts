@@ -1,9 +1,15 @@
 /** A worker serves domains, and gets their keys, only if an operator has said so (rule E8). */
 
 import { expect, it } from 'vitest';
+import { nextCertificateOrder } from '../../../agent/features/domains/acme/orderer.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { accessRuleType } from '../../../protocol/model/objects/types/access.ts';
-import { certificateOf, saveAcmeDocumentCommand } from '../../../protocol/network/domains/documents.ts';
+import {
+  type AcmeOrder,
+  certificateOf,
+  saveAcmeDocumentCommand,
+} from '../../../protocol/network/domains/documents.ts';
+import { acmeOrderOf } from '../../../protocol/network/domains/orders.ts';
 import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { renew } from '../../../sim/faults/upgrade.ts';
 import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
@@ -64,6 +70,27 @@ it('gets nothing by default or by its own word, and all with the label of an ope
   runProxy(hostOf(mesh, 2));
   label(mesh, 'h2');
   expect(serves(hostOf(mesh, 2))).toBe(false);
+});
+
+it('lacks the key of a certificate that is issued after its proxy was taken away', () => {
+  const mesh = readyMesh(3, { workers: ['h2', 'h3'] });
+  const next = () => nextCertificateOrder(stateOf(hostOf(mesh, 1)), 'a.test');
+  const store = (order: AcmeOrder) =>
+    commandOk(mesh, hostOf(mesh, 1), saveAcmeDocumentCommand('order', 'a.test', order));
+  addDomain(mesh);
+  label(mesh, 'h2', 'true');
+  const open = { ...next(), url: 'begun', refusals: 2 };
+  store(open);
+  label(mesh, 'h3', 'false');
+  expect(next()).toMatchObject({ key: open.key, url: 'begun' });
+
+  label(mesh, 'h2');
+  const renewed = next();
+  expect(renewed).toMatchObject({ key: expect.not.stringContaining(open.key), url: null, refusals: 2 });
+  store(renewed);
+  runFor(mesh, 6_000);
+  expect(next().key).toBe(renewed.key);
+  expect(acmeOrderOf(stateOf(hostOf(mesh, 2)), 'a.test')?.key).not.toBe(renewed.key);
 });
 
 it.each([[[1, 2, 3]], [[2, 3, 1]]])('keeps serving through an upgrade in the order %j', (order) => {

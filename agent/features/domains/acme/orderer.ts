@@ -27,6 +27,7 @@ import {
   acmeHostFor,
   acmeOrderOf,
   dueCertificateNames,
+  isOrderKeyExposed,
   mayReplaceAcmeAccount,
   nextAcmeRequestAt,
   obsoleteAcmeDocuments,
@@ -174,13 +175,12 @@ const newOrder = (authority: string): AcmeOrder => ({
 });
 
 /**
- * Returns the open order, or a new one. If a removed host knows the order's key, the order gets a new key but
- * keeps its pauses.
+ * Returns the open order, or a new one. If its key is exposed, the order gets a new key but keeps its pauses.
  */
 export function nextCertificateOrder(state: State, name: string): AcmeOrder {
   const held = acmeOrderOf(state, name);
   if (!held) return newOrder(domainSettings(state).authority);
-  return isExposedToRemoved(state, 'order', name) ? { ...held, key: newAcmeKey(), url: null } : held;
+  return isOrderKeyExposed(state, name) ? { ...held, key: newAcmeKey(), url: null } : held;
 }
 
 /**
@@ -253,7 +253,7 @@ async function orderFor(orderer: CertificateOrderer, name: string): Promise<void
     return;
   const settings = loop.read(domainSettings);
   const held = (): AcmeOrder | null =>
-    loop.read((state) => (isExposedToRemoved(state, 'order', name) ? null : acmeOrderOf(state, name)));
+    loop.read((state) => (isOrderKeyExposed(state, name) ? null : acmeOrderOf(state, name)));
   let order = loop.read((state) => begun(nextCertificateOrder(state, name), account));
   const store = (next: AcmeOrder): Promise<void> => {
     order = next;
