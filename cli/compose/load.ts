@@ -236,7 +236,10 @@ const loadTrees = (
     folder,
     relativeMounts,
     onHost,
-    project: { ownStack, variables: listVariables(stack, chosen, report) },
+    project: {
+      ownStack,
+      variables: listVariables(stack, chosen, report, { specs: services, files: contents }),
+    },
     externalNetworks: externalNetworksOf(project),
     inactive: inactiveServices(project, stack),
     notes: mergeRemarks(report, notesFor(project, chosen, report.notes)),

@@ -1,6 +1,7 @@
 /** Collects all mistakes and notes about compose files, so that one run shows every mistake. */
 import type { FindingLevel } from '../../protocol/base/contract/findings.ts';
 import type { UntrackedEnvFile } from '../../protocol/base/contract/partial-deploy.ts';
+import type { FilledValue } from '../../protocol/base/formats/filled.ts';
 import { escapeBreaks } from '../../protocol/base/text/line-breaks.ts';
 import { FILE_NOTES } from './note-kinds.ts';
 import { type Position, placeOf } from './read/position.ts';
@@ -28,6 +29,8 @@ export interface VariableUse {
   unset: string[];
   /** the filled text around the places of the unset variables */
   around: string[];
+  /** the values that were filled into the text */
+  values?: FilledValue[];
   untrackedFile?: UntrackedEnvFile;
 }
 

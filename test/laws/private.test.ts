@@ -16,7 +16,7 @@ import { socketOfKey } from '../cli/user-socket.ts';
 import { endMesh, startMesh } from '../unit/commands/mesh.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
 import { endContainer } from '../unit/procedures/fakes/engine.ts';
-import { findPlaces, MARKS, markOf, type Place } from './private/places.ts';
+import { FILLED, findPlaces, MARKS, markOf, type Place, variableOf } from './private/places.ts';
 
 /** These only name a thing, such as an image, a path or a kind of host. Every other place has a value. */
 const NAMES = [
@@ -25,9 +25,12 @@ const NAMES = [
   ...['volumes', 'tmpfs', 'volumes[].target', 'volumes[].volume.subpath', 'target'],
   ...['Volumes: name', 'Volumes: driver', 'deploy.placement.constraints', 'deploy.placement.preferences'],
 ];
-const VARIABLES = ['environment', 'a URL in a variable'];
-const FILES = ['a secret', 'Configs and secrets: content'];
-const COMMANDS = ['command', 'entrypoint', 'healthcheck.test', 'a shell command', 'a shell health check'];
+const VARIABLES = ['environment', 'a URL in a variable', 'a variable in a variable'];
+const FILES = ['a secret', 'Configs and secrets: content', 'a variable in a config'];
+const COMMANDS = [
+  ...['command', 'entrypoint', 'healthcheck.test', 'a shell command', 'a shell health check'],
+  ...['a variable as an argument', 'a variable in a script', 'a variable in a health check'],
+];
 /** Docker quotes these when it cannot start a container. */
 const OPTIONS = ['logging.options', 'Volumes: driver_opts', 'the options of a share'];
 
@@ -53,7 +56,9 @@ const printedByDeploys: string[] = [];
 
 const run = (line: string, socket = host.socket) => {
   const marks = places.map((place) => markOf(place, version));
-  const env = Object.fromEntries(marks.map((mark) => [mark, mark]));
+  const env = Object.fromEntries(
+    marks.flatMap((mark) => [mark, variableOf(mark)].map((name) => [name, mark])),
+  );
   return shoal(line.split(' '), { socket, cwd: host.dir, env });
 };
 
@@ -201,7 +206,7 @@ it("a reader of Docker's API gets no value but those of labels", async () => {
   for (const path of ['/services', '/tasks']) {
     const { text } = await ask(reader, 'GET', path);
     expect(markedIn(text)).toEqual(expect.arrayContaining(['labels']));
-    expect(markedIn(text).filter((key) => !key.endsWith('labels'))).toEqual([]);
+    expect(markedIn(text).filter((key) => !/labels?$/.test(key))).toEqual([]);
   }
 });
 
@@ -242,7 +247,8 @@ it('an admin gets values only by asking for settings, files or logs: not in even
   }
   expect(textOf('GET /events')).toContain('cannot use the option');
   const lines = markedIn(textOf('GET /services/:service/failed-output'));
-  expect(lines.filter((key) => [...VARIABLES, ...COMMANDS, 'a secret'].includes(key))).toEqual([]);
+  const hidden = [...VARIABLES, ...COMMANDS, ...Object.keys(FILLED), 'a secret'];
+  expect(lines.filter((key) => hidden.includes(key))).toEqual([]);
 }, 200_000);
 
 it('plans, questions, failed deploys, the history and a recovery print no variable, secret or command', async () => {
@@ -258,6 +264,6 @@ it('plans, questions, failed deploys, the history and a recovery print no variab
     texts.push(out + err);
   }
   expect(printedByDeploys.join()).toContain(`| ${PRINTED}`);
-  const hidden = [...VARIABLES, ...COMMANDS, 'a URL in a command', 'a secret'];
+  const hidden = [...VARIABLES, ...COMMANDS, ...Object.keys(FILLED), 'a URL in a command', 'a secret'];
   expect(markedIn(texts.join()).filter((key) => hidden.includes(key))).toEqual([]);
 }, 200_000);

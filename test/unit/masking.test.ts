@@ -96,8 +96,8 @@ it('masks a setting inside a variable', () => {
 it("masks the output of a backup's or drill's command, and gives none for an unknown container", () => {
   const { state, name } = started({ Env: ['DB=db://app:s3cret@db'] });
   const [command, output] = ['dump --word open-sesame', 's3cret and open-sesame are wrong'];
-  expect(maskCommandOutput(state, name, command, output)).toBe('$DB and [value of --word] are wrong');
-  expect(maskCommandOutput(state, 'gone', command, output)).toBe('');
+  expect(maskCommandOutput(state, name, [command], output)).toBe('$DB and [value of --word] are wrong');
+  expect(maskCommandOutput(state, 'gone', [command], output)).toBe('');
 });
 
 it('masks the options of drivers in the error of a start, and leaves the paths', () => {

@@ -42,7 +42,7 @@ async function between<T>(
   signal.throwIfAborted();
   const { container, before = '', after = '' } = first;
   const beginning = freezeByHooks(member.engine, first, (output) =>
-    member.loop.read((state) => maskCommandOutput(state, container, `${before}\n${after}`, output)),
+    member.loop.read((state) => maskCommandOutput(state, container, [before, after], output)),
   );
   let begun: VolumeFreeze | undefined;
   try {

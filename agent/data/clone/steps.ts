@@ -149,7 +149,7 @@ async function check(
     input: false,
   });
   const said = await outputTail(session);
-  const output = loop.read((state) => maskCommandOutput(state, container, command, said));
+  const output = loop.read((state) => maskCommandOutput(state, container, [command], said));
   return { code: await session.exitCode(), output: oneLine(output.slice(-MAX_OUTPUT)) };
 }
 

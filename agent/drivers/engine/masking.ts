@@ -3,20 +3,21 @@
 import { unescape as unescapeUrl } from 'node:querystring';
 import type { TaskTemplate } from '../../../protocol/base/contract/spec.ts';
 import type { ClaimId } from '../../../protocol/base/engine.ts';
+import { MIN_HIDDEN_CHARACTERS, textsOfSettings } from '../../../protocol/base/formats/filled.ts';
 import { slotService, splitClaimId } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
 import { serviceVersions } from '../../../protocol/model/services/releases/numbers.ts';
 import {
   commandValues,
   fileValues,
+  filledValues,
   type NamedValue,
   optionValues,
   settingValues,
   variableValues,
 } from './private-values.ts';
 
-/** Shorter variables, such as `80` or `true`, occur in most lines by chance. */
-const MIN_CHARACTERS = 8;
 const URL_PASSWORD = /:\/\/[^\s:/]*:(\S+)@/g;
 /** A secret may be a file of settings, with `KEY=value`, `key: value` or JSON. */
 const SETTING_VALUE = /[=:] *(?:"([^"\n]*)"|'([^'\n]*)'|([^\n]*))/g;
@@ -25,7 +26,7 @@ const WORD = /[\p{L}\p{N}]/u;
 const settingsIn = (text: string): string[] =>
   [...text.matchAll(SETTING_VALUE)]
     .map(([, double, single, bare = '']) => (double ?? single ?? bare).trim())
-    .filter((setting) => setting.length >= MIN_CHARACTERS);
+    .filter((setting) => setting.length >= MIN_HIDDEN_CHARACTERS);
 
 /** Finds the settings inside a value, as in `password: VALUE` or `Host=db;Password=VALUE`. */
 const innerValues = (whole: NamedValue): NamedValue[] =>
@@ -37,7 +38,7 @@ const innerValues = (whole: NamedValue): NamedValue[] =>
 /** Programs print a value line by line, and a setting or the password of a URL by itself. */
 function partsOf({ value, isSecret }: NamedValue): string[] {
   const lines = value.split(/[\r\n]+/).map((line) => line.trim());
-  const long = lines.filter((line) => line.length >= MIN_CHARACTERS);
+  const long = lines.filter((line) => line.length >= MIN_HIDDEN_CHARACTERS);
   const passwords = [...value.matchAll(URL_PASSWORD)].map(([, password = '']) => password);
   const parts = [
     ...long,
@@ -52,7 +53,7 @@ function partsOf({ value, isSecret }: NamedValue): string[] {
 function* placesOf(text: string, part: string): Generator<{ from: number; to: number }> {
   for (let from = text.indexOf(part); from >= 0; from = text.indexOf(part, from + part.length)) {
     const to = from + part.length;
-    if (part.length >= MIN_CHARACTERS || !WORD.test(text.charAt(from - 1) + text.charAt(to)))
+    if (part.length >= MIN_HIDDEN_CHARACTERS || !WORD.test(text.charAt(from - 1) + text.charAt(to)))
       yield { from, to };
   }
 }
@@ -77,60 +78,72 @@ export function createMask(values: readonly NamedValue[]): Mask {
   };
 }
 
-function taskTemplateOf(state: State, claim: ClaimId): TaskTemplate | undefined {
+function releaseOf(state: State, claim: ClaimId): { service: Service; task: TaskTemplate } | undefined {
   const service = state.services.get(slotService(claim));
   const { generation } = splitClaimId(claim);
   if (!service) return undefined;
   if (generation === service.generation || service.alike.includes(generation))
-    return service.spec.TaskTemplate;
-  return serviceVersions(state, service.id).find(({ generations }) => generations.includes(generation))?.task;
+    return { service, task: service.spec.TaskTemplate };
+  const task = serviceVersions(state, service.id).find(({ generations }) =>
+    generations.includes(generation),
+  )?.task;
+  return task && { service, task };
 }
 
-const outputValues = (task: TaskTemplate, secrets: NamedValue[]): NamedValue[] => [
-  ...secrets,
-  ...variableValues(task).flatMap((variable) => [variable, ...innerValues(variable)]),
-  ...commandValues(task),
-];
+const textsOf = (values: readonly NamedValue[]): string[] => values.map(({ value }) => value);
+
+/** Lists the values that no output shows, and the configs. Null: this host lacks some of them. */
+function valuesOfClaim(state: State, claim: ClaimId, commands: readonly string[] = []) {
+  const release = releaseOf(state, claim);
+  if (!release) return null;
+  const { service, task } = release;
+  const [secrets, configs] = [fileValues(state, task, 'secret'), fileValues(state, task, 'config')];
+  if (!secrets || !configs) return null;
+  const filled = filledValues(state, service, [...textsOfSettings(task), ...textsOf(configs), ...commands]);
+  const variables = [...variableValues(task), ...filled].flatMap((one) => [one, ...innerValues(one)]);
+  const hidden = [...secrets, ...variables, ...commandValues(task), ...commands.flatMap(optionValues)];
+  return { task, configs, hidden };
+}
 
 /**
  * Returns the mask for lines that go to a reader of the logs, by the container's own release. Null: this host
  * lacks some values, so show nothing.
  */
 export function maskOfClaim(state: State, claim: ClaimId): Mask | null {
-  const task = taskTemplateOf(state, claim);
-  const secrets = task && fileValues(state, task, 'secret');
-  return task && secrets ? createMask(outputValues(task, secrets)) : null;
+  const values = valuesOfClaim(state, claim);
+  return values && createMask(values.hidden);
 }
 
 /**
  * Like `maskOfClaim`, for a line that every host stores and that alerts carry, so it covers all settings and
- * configs. `command` has printed the line, if the container's own program has not.
+ * configs. One of the `commands` has printed the line, if the container's own program has not.
  */
-export function storedLineMask(state: State, claim: ClaimId, command = ''): Mask | null {
-  const task = taskTemplateOf(state, claim);
-  const secrets = task && fileValues(state, task, 'secret');
-  const configs = task && fileValues(state, task, 'config');
-  if (!task || !secrets || !configs) return null;
-  return createMask([
-    ...outputValues(task, secrets),
-    ...optionValues(command),
-    ...settingValues(task),
-    ...configs,
-    ...configs.flatMap(innerValues),
-  ]);
+export function storedLineMask(state: State, claim: ClaimId, commands?: readonly string[]): Mask | null {
+  const values = valuesOfClaim(state, claim, commands);
+  if (!values) return null;
+  const { task, configs, hidden } = values;
+  return createMask([...hidden, ...settingValues(task), ...configs, ...configs.flatMap(innerValues)]);
 }
 
-/** Masks the output of a command that has run in a container of this host. */
-export function maskCommandOutput(state: State, container: string, command: string, output: string): string {
-  return storedLineMask(state, state.local.containers.get(container)?.claim ?? '', command)?.(output) ?? '';
+/** Masks the output of commands that have run in a container of this host. */
+export function maskCommandOutput(
+  state: State,
+  container: string,
+  commands: readonly string[],
+  output: string,
+): string {
+  return storedLineMask(state, state.local.containers.get(container)?.claim ?? '', commands)?.(output) ?? '';
 }
 
 /** The engine quotes the program and the options of drivers when it cannot start a container. */
 export function maskStartError(state: State, claim: ClaimId, error: string): string {
-  const task = taskTemplateOf(state, claim);
-  if (!task) return error;
+  const release = releaseOf(state, claim);
+  if (!release) return error;
+  const { service, task } = release;
   const program = task.ContainerSpec.Command?.[0] ?? task.ContainerSpec.Args?.[0] ?? '';
   // The device of a volume is its path, by which people and advice know it.
   const isOption = (path: readonly string[]): boolean => path.includes('Options') && path.at(-1) !== 'device';
-  return createMask([...optionValues(program), ...settingValues(task, isOption)])(error);
+  const options = settingValues(task, isOption);
+  const filled = filledValues(state, service, [program, ...textsOf(options)]);
+  return createMask([...filled, ...optionValues(program), ...options])(error);
 }

@@ -8,7 +8,9 @@ import { unpackFolder } from '../../../protocol/model/files/folder.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { specKeyInWords } from '../../../protocol/model/services/changes.ts';
+import { filledValuesIn } from '../../../protocol/model/services/filled-values.ts';
 import { parseCreateLabel } from '../../../protocol/model/services/options/created.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
 
 export interface NamedValue {
   /** what is shown instead */
@@ -68,6 +70,10 @@ export function commandValues({ ContainerSpec }: TaskTemplate): NamedValue[] {
     return optionValues(isOfFlag ? `${words[at - 1]} ${word}` : word);
   });
 }
+
+/** Lists the values that Compose has filled into these texts. */
+export const filledValues = (state: State, service: Service, texts: readonly string[]): NamedValue[] =>
+  filledValuesIn(state, service, texts).map(({ name, value }) => named(`$${name}`, value));
 
 /** Lists the other values of the settings, where `isWanted` accepts the keys that lead to them. */
 export function settingValues(

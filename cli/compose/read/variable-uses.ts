@@ -11,18 +11,19 @@ const GAP = '\0';
  * replaces the value of a key, but adds to a list.
  */
 export function interpolateAndNote(text: string, lookup: Lookup, report: Report, key: string): Filled {
-  const [set, unset] = [new Set<string>(), new Set<string>()];
+  const [set, unset] = [new Map<string, string>(), new Set<string>()];
   const filled = interpolate(text, (name, fallback) => {
     const value = lookup(name);
     if (value === undefined) unset.add(name);
-    else if (value !== '' && value !== fallback) set.add(name);
+    else if (value !== '' && value !== fallback) set.set(name, value);
     return value;
   });
   if (!key.includes('[')) report.variableUses.delete(key);
   if (set.size + unset.size === 0) return filled;
   const withGaps = () => interpolate(text, (name) => lookup(name) ?? GAP).text.split(GAP);
   noteUse(report, key, {
-    set: [...set],
+    set: [...set.keys()],
+    values: [...set].map(([name, value]) => ({ name, value })),
     unset: [...unset],
     around: unset.size > 0 ? tryOr([], withGaps) : [],
   });

@@ -58,6 +58,16 @@ export interface ServiceVariables {
    */
   entries: { unset: string[]; around: string[] }[];
   untrackedFiles?: UntrackedEnvFile[];
+  filled?: FilledPlace[];
+}
+
+/** Where the value of a variable is in a setting or config. Failures show its name instead. */
+export interface FilledPlace {
+  name: string;
+  /** a hash of the text that has the value */
+  textHash: string;
+  from: number;
+  to: number;
 }
 
 /** An env file that the project's git repository does not track, so each checkout has its own copy. */

@@ -10,6 +10,7 @@ import { latestEntry, type Table } from '../../rows/records/table.ts';
 export const UNSENT_SETTINGS_GROUP = 'Former.unsent';
 export const NEWER_IMAGE_GROUP = 'Former.newer-image';
 export const SET_VARIABLES_GROUP = 'Former.variables';
+export const FILLED_PLACES_GROUP = 'Former.filled';
 export const WRITTEN_PATHS_GROUP = 'Former.paths';
 export const FILE_PORTS_GROUP = 'Former.file-ports';
 
@@ -17,6 +18,7 @@ export const DEPLOY_FACT_GROUPS = [
   UNSENT_SETTINGS_GROUP,
   NEWER_IMAGE_GROUP,
   SET_VARIABLES_GROUP,
+  FILLED_PLACES_GROUP,
   WRITTEN_PATHS_GROUP,
   FILE_PORTS_GROUP,
 ];

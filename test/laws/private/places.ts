@@ -17,6 +17,9 @@ export const MARKS = /zq7-mark-\d+-v\d/g;
 export const markOf = ({ service }: Pick<Place, 'service'>, version: number): string =>
   `zq7-mark-${service.replace(/\D/g, '')}-v${version}`;
 
+/** The caller's variable that has a mark as its value. */
+export const variableOf = (mark: string): string => `WORD_${mark.split('-')[2]}`;
+
 /** The first of these forms that a key accepts is used. */
 const FORMS = (mark: string): unknown[] => [
   { 'a.b': mark },
@@ -71,6 +74,19 @@ function storedValue(file: object, mark: string): string | undefined {
 
 const withVolume = (keys: object) => ({ volumes: { share: keys } });
 
+/** Places into which Compose fills a variable, where only that origin tells the value from its text. */
+export const FILLED: Record<string, (variable: string) => [service: object, top?: object]> = {
+  'a variable as an argument': (variable) => [{ command: `login admin ${variable}` }],
+  'a variable in a script': (variable) => [{ entrypoint: ['sh', '-c', `echo ${variable} | login`] }],
+  'a variable in a health check': (variable) => [{ healthcheck: { test: `curl web/ping/${variable}` } }],
+  'a variable in a variable': (variable) => [{ environment: { HEADER: `Bearer ${variable}` } }],
+  'a variable in a label': (variable) => [{ labels: { login: `admin ${variable}` } }],
+  'a variable in a config': (variable) => [
+    { configs: ['login'] },
+    { configs: { login: { content: `port 6379\nrequirepass ${variable}\n` } } },
+  ],
+};
+
 /** Places in which a program finds its value within a longer text, and those that no table has. */
 const INSIDE: Record<string, (mark: string) => [service: object, top?: object]> = {
   'a shell command': (mark) => [{ command: ['sh', '-c', `serve -q --word ${mark} --port 80`] }],
@@ -84,6 +100,9 @@ const INSIDE: Record<string, (mark: string) => [service: object, top?: object]> 
     }),
   ],
   'a secret': (mark) => [{ secrets: ['key'] }, { secrets: { key: { environment: mark } } }],
+  ...Object.fromEntries(
+    Object.entries(FILLED).map(([key, keys]) => [key, (mark: string) => keys(`\${${variableOf(mark)}}`)]),
+  ),
 };
 
 const insidePlaces = (): Place[] =>

@@ -1,0 +1,103 @@
+/** A variable's value is hidden wherever Compose has filled it in (rule C95). */
+
+import { expect, it } from 'vitest';
+import { maskCommandOutput, maskOfClaim, maskStartError } from '../../agent/drivers/engine/masking.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { textsOfSettings } from '../../protocol/base/formats/filled.ts';
+import { CLONE_OF_LABEL } from '../../protocol/base/formats/labels.ts';
+import { FILLED_PLACES_GROUP } from '../../protocol/model/services/deploy-facts.ts';
+import { filledValuesIn } from '../../protocol/model/services/filled-values.ts';
+import { latestEntry } from '../../protocol/rows/records/table.ts';
+import { running } from '../../sim/engine/engine.ts';
+import { commandOk, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { load } from './compose/load-text.ts';
+import { hostOf, readyMesh } from './mesh/scenario.ts';
+
+const WORD = 'open-sesame';
+const SCRIPT = { command: ['sh', '-c', 'echo $WORD | login'] };
+
+function shop() {
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  const state = stateOf(host);
+  const service = () => [...state.services.values()][0]!;
+  function send(services: ServiceSpec[], more: object = {}) {
+    commandOk(mesh, host, { command: 'deploy', stack: 'st', services, confirm: 'all', ...more });
+    runFor(mesh, 20_000);
+    return running(host.engine)[0]!;
+  }
+  const read = (web: object, env: Record<string, string> = { WORD }, top = {}, beside = {}) =>
+    load(JSON.stringify({ services: { web: { image: 'web:1', ...web } }, ...top }), { env, beside });
+  function deploy(...file: Parameters<typeof read>) {
+    const { services, project } = read(...file);
+    return send(services, { project });
+  }
+  const shown = (line: string) => maskOfClaim(state, running(host.engine)[0]!.claim)!(line);
+  const row = () => latestEntry(state.table, 'service', service().id, FILLED_PLACES_GROUP);
+  return { state, service, read, send, deploy, shown, row };
+}
+
+it.each([
+  ['a value in a script', SCRIPT, WORD, `login: ${WORD} is wrong`, 'login: $WORD is wrong'],
+  ['a value of two words', { command: 'login $WORD' }, `admin ${WORD}`, `admin ${WORD}`, 'admin $WORD'],
+  ['a value that loses its quotes', { command: 'login $WORD' }, `"${WORD}"`, WORD, '$WORD'],
+  ['a short value', SCRIPT, 'debug', 'debug is on', 'debug is on'],
+  [
+    'the default of the file',
+    { command: `serve \${WORD:-shop:application}` },
+    '',
+    'shop:application',
+    'shop:application',
+  ],
+  ['the tag of the image', { image: 'web:$WORD' }, 'release-1', 'release-1', 'release-1'],
+  ['a label that no container gets', { deploy: { labels: { a: 'b $WORD' } } }, WORD, WORD, WORD],
+])('shows %s as expected', (_, web, value, line, expected) => {
+  const { deploy, shown } = shop();
+  deploy(web, { WORD: value });
+  expect(shown(line)).toBe(expected);
+});
+
+it('hides a value that came through a line of .env', () => {
+  const { deploy, shown } = shop();
+  deploy({ command: 'login $LOGIN' }, { WORD }, {}, { '.env': 'LOGIN=admin/$WORD' });
+  expect(shown(`admin/${WORD} or ${WORD}`)).toBe('$LOGIN or $WORD');
+});
+
+it('learns of a running service without replacing it, stores no value, and writes only changes', () => {
+  const { read, send, deploy, shown, row } = shop();
+  const { name } = send(read(SCRIPT).services);
+  expect(deploy(SCRIPT).name).toBe(name);
+  expect(shown(WORD)).toBe('$WORD');
+  const first = row();
+  deploy(SCRIPT);
+  expect(row()).toBe(first);
+  expect(JSON.stringify(first?.body)).not.toContain(WORD);
+});
+
+it('hides the value of an earlier version that returns, and in a clone', () => {
+  const { state, service, read, send, deploy, shown } = shop();
+  deploy(SCRIPT);
+  deploy(SCRIPT, { WORD: 'second-word' });
+  send(read(SCRIPT).services);
+  expect(shown(WORD)).toBe('$WORD');
+  const spec = structuredClone(service().spec);
+  spec.TaskTemplate.ContainerSpec.Labels = { [CLONE_OF_LABEL]: 'st' };
+  expect(filledValuesIn(state, { ...service(), id: 'clone', spec }, textsOfSettings(spec))).toEqual([
+    { name: 'WORD', value: WORD },
+  ]);
+});
+
+it("hides a value in the output of a drill's check", () => {
+  const { state, deploy } = shop();
+  const word = 'open"sesame';
+  const { name } = deploy({}, { WORD: word }, { 'x-shoal': { drill: { check: { web: 'login $WORD' } } } });
+  expect(maskCommandOutput(state, name, [`login ${word}`], `${word} is wrong`)).toBe('$WORD is wrong');
+});
+
+it('hides a value in the program that the engine cannot start, and leaves the paths', () => {
+  const { state, deploy } = shop();
+  const { claim } = deploy({ command: ['login $WORD', '$DATA'] }, { WORD, DATA: '/srv/shop/data' });
+  expect(maskStartError(state, claim, `exec "login ${WORD}" in /srv/shop/data`)).toBe(
+    'exec "login $WORD" in /srv/shop/data',
+  );
+});
