@@ -29,8 +29,11 @@ function shop() {
   const read = (web: object, env: Record<string, string> = { WORD }, top = {}, beside = {}) =>
     load(JSON.stringify({ services: { web: { image: 'web:1', ...web } }, ...top }), { env, beside });
   function deploy(...file: Parameters<typeof read>) {
-    const { services, project } = read(...file);
-    return send(services, { project });
+    const { services, project, files } = read(...file);
+    const given = files.map(({ kind, name, content = '' }) => {
+      return { kind, name, bytes: new Uint8Array(Buffer.from(content, 'base64')), isFolder: false };
+    });
+    return send(services, { project, files: given });
   }
   const shown = (line: string) => maskOfClaim(state, running(host.engine)[0]!.claim)!(line);
   const row = () => latestEntry(state.table, 'service', service().id, FILLED_PLACES_GROUP);
@@ -61,6 +64,30 @@ it('hides a value that came through a line of .env', () => {
   const { deploy, shown } = shop();
   deploy({ command: 'login $LOGIN' }, { WORD }, {}, { '.env': 'LOGIN=admin/$WORD' });
   expect(shown(`admin/${WORD} or ${WORD}`)).toBe('$LOGIN or $WORD');
+});
+
+it('hides a value that is the whole of a config', () => {
+  const { deploy, shown } = shop();
+  deploy({ configs: ['login'] }, { WORD }, { configs: { login: { environment: 'WORD' } } });
+  expect(shown(WORD)).toBe('$WORD');
+});
+
+it('keeps no hash of a secret', () => {
+  const secrets = { one: { environment: 'WORD' }, two: { content: 'admin $WORD' } };
+  const { project } = shop().read({ secrets: ['one', 'two'] }, { WORD }, { secrets });
+  expect(project.variables?.['st_web']).not.toHaveProperty('filled');
+});
+
+it('comes to rest with more places than a row has room for', () => {
+  const { deploy, row } = shop();
+  const names = Array.from({ length: 50 }, (_, at) => `WORD_${at}`);
+  const labels = Object.fromEntries(names.map((name) => [name, `${name} $${name}`]));
+  const env = Object.fromEntries(names.map((name) => [name, WORD]));
+  const { name } = deploy({ labels }, env);
+  const first = row();
+  expect(deploy({ labels }, env).name).toBe(name);
+  expect(row()).toBe(first);
+  expect(Object(first?.body.value).length).toSatisfy((count) => count > 500 && count < 2_500);
 });
 
 it('learns of a running service without replacing it, stores no value, and writes only changes', () => {
@@ -94,9 +121,12 @@ it("hides a value in the output of a drill's check", () => {
   expect(maskCommandOutput(state, name, [`login ${word}`], `${word} is wrong`)).toBe('$WORD is wrong');
 });
 
-it('hides a value in the program that the engine cannot start, and leaves the paths', () => {
+it.each([
+  ['a value', {}],
+  ["a value of the container's variables", { environment: ['WORD'] }],
+])('hides %s in the program that the engine cannot start, and leaves the paths', (_, more) => {
   const { state, deploy } = shop();
-  const { claim } = deploy({ command: ['login $WORD', '$DATA'] }, { WORD, DATA: '/srv/shop/data' });
+  const { claim } = deploy({ command: ['login $WORD', '$DATA'], ...more }, { WORD, DATA: '/srv/shop/data' });
   expect(maskStartError(state, claim, `exec "login ${WORD}" in /srv/shop/data`)).toBe(
     'exec "login $WORD" in /srv/shop/data',
   );

@@ -7,6 +7,7 @@ import { readUpTo } from '../../base/text/text-file.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
 import { isPipe } from '../read/files.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
+import { noteUse } from '../read/variable-uses.ts';
 import { problem, type Report } from '../report.ts';
 import { absolutePath, type PathContext } from './folders.ts';
 
@@ -74,6 +75,13 @@ const contentOf = (
   if (content !== undefined) return { content: base64(content) };
   if (environment !== undefined) {
     const value = lookup(environment);
+    if (value && kind === 'config')
+      noteUse(report, `${key}.environment`, {
+        set: [],
+        unset: [],
+        around: [],
+        values: [{ name: environment, value }],
+      });
     if (value !== undefined) return { content: base64(value) };
     problem(report, at, `${key}.environment`, `the variable ${environment} is not set`);
     return undefined;

@@ -40,15 +40,16 @@ export function findFilledPlaces(
   if (values.length === 0) return [];
   const texts = textsOf(spec, files);
   const { Env = [], Command, Args } = spec.TaskTemplate.ContainerSpec;
+  const outsideEnv = texts.filter((text) => !Env.includes(text));
   const words = [Command, Args].flatMap((command) => command ?? []);
   const places = values.flatMap(({ name, value }) => {
-    // The hosts hide a container's own variables anyway.
+    // The hosts hide a container's own variables anyway, except in the error of a start.
     const isVariable = Env.some((variable) => variable.slice(variable.indexOf('=') + 1) === value);
     // A command in one line was split after its variables were filled in.
     const pieces = tryOr([], () => splitWords(value)).filter((piece) => piece !== value);
     const isSplit = !words.some((word) => word.includes(value));
     return [
-      ...find(isVariable ? [] : texts, { name, value }),
+      ...find(isVariable ? outsideEnv : texts, { name, value }),
       ...(isSplit ? pieces.flatMap((piece) => find(words, { name, value: piece })) : []),
     ];
   });
