@@ -93,6 +93,22 @@ it('lacks the key of a certificate that is issued after its proxy was taken away
   expect(acmeOrderOf(stateOf(hostOf(mesh, 2)), 'a.test')?.key).not.toBe(renewed.key);
 });
 
+it('holds up no order while an operator host of 0.8 would give it each new key', () => {
+  const mesh = readyMesh(3, { ...ALL_OLDER, workers: ['h2'] });
+  const next = () => nextCertificateOrder(stateOf(hostOf(mesh, 1)), 'a.test');
+  addDomain(mesh);
+  for (const index of [1, 2]) renew(hostOf(mesh, index));
+  runFor(mesh, 5_000);
+  label(mesh, 'h2', 'true');
+  const open = next();
+  commandOk(mesh, hostOf(mesh, 1), saveAcmeDocumentCommand('order', 'a.test', open));
+  label(mesh, 'h2');
+  expect(next().key).toBe(open.key);
+  renew(hostOf(mesh, 3));
+  runFor(mesh, 5_000);
+  expect(next().key).not.toBe(open.key);
+});
+
 it.each([[[1, 2, 3]], [[2, 3, 1]]])('keeps serving through an upgrade in the order %j', (order) => {
   const mesh = readyMesh(3, ALL_OLDER);
   const worker = hostOf(mesh, 2);
