@@ -21,10 +21,11 @@ await (plan ? programTunnel(plan, { mtu: () => 1500, listen: { address: '0.0.0.0
 const wanted = plan ? wantedTunnelEntries(plan).routes : [];
 console.log(JSON.stringify({ held: (await readTunnelState()).routes, wanted }));`;
 
-async function program(host: Namespace, peers: OverlayPeer[] | null): Promise<void> {
+async function program(host: Namespace, peers: OverlayPeer[] | null, others = [B.block]): Promise<void> {
   const plan =
     peers &&
     planWith(peers, {
+      leased: [A.block, ...others],
       isEncrypted: true,
       circles: [{ members: [CLIENT, FAR], targets: [] }],
       residents: [{ address: CLIENT, circles: [0] }],
@@ -64,6 +65,12 @@ describe.skipIf(!available().ok)('packets for a failed host', () => {
     await program(a, alive);
     expect(await client.ask({ address: FAR })).toBe(`${FAR} ${CLIENT}`);
     await program(a, []);
+
+    await program(a, [peer({ ...B, path: 'host-gw' })]);
+    expect(await a.sh(`ip route get ${FAR}`)).toContain(`via ${B.address} dev eth0`);
+    await program(a, []);
+    expect(await a.sh(`ip route get ${FAR}`)).toContain('dev shoalvx');
+    await program(a, [], []);
     await program(a, null);
   });
 });
