@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- encrypt-kernel`: a new mesh beside the kernel's WireGuard set up by hand, each on two
- * virtual machines. They are emulated, so only the ratio of the data for a second of processor time tells much.
+ * virtual machines. They are emulated, so compare the data for each second of processor time.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -77,7 +77,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'dns-alone': { run: dnsAlone, hosts: 1, isExtra: true, tools: DNS_TOOLS },
 };
 
-/** Benchmarks that need no ordinary test hosts. They read their own flags and run only when they are named. */
+/** Benchmarks without ordinary test hosts. They read their own flags and run only when they are named. */
 const STANDALONE: Readonly<Record<string, () => Promise<{ main(args: string[]): Promise<number> }>>> = {
   scale: () => import('./scale/main.ts'),
   placement: () => import('./placement/main.ts'),

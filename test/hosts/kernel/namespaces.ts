@@ -62,8 +62,9 @@ export interface Place {
 export const BRIDGE_MAC = '02:42:00:00:00:01';
 
 /**
- * Gives a host its bridge, and its tunnel to the other host. The link `eth0` must exist, and both hosts must be
- * wired at once. The kernel reports the link as running up to a second late, and Node lists no address before.
+ * Gives a host its bridge, and its tunnel to the other host. The link `eth0` must exist, and both hosts
+ * must be wired at once. It waits until the kernel reports that link as running, which can take a second,
+ * because Node doesn't list its address before.
  */
 export const wireHost = (host: Namespace, own: Place, other: Place): Promise<string> =>
   host.sh(`echo 1 >/proc/sys/net/ipv4/ip_forward; ip -batch - <<END
