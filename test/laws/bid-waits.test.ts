@@ -83,7 +83,11 @@ function countSecondStarts({ mesh, secondStarts }: Run): void {
         const state = stateOf(host);
         // A task is meant to start again if its host has offered it to this one, or counts as failed.
         if (state.local.work.get(claim)?.reasons?.movedFrom) return;
-        if (earlier.every(({ id }) => hostState(state, id) === 'failed')) return;
+        const live = earlier.filter(({ id }) => hostState(state, id) !== 'failed');
+        if (live.length === 0) return;
+        // The stand-in from a partition has ended with the heal, and now the task's own host has failed.
+        const isRunning = ({ engine }: Host): boolean => running(engine).some((one) => one.claim === claim);
+        if (live.length < earlier.length && !live.some(isRunning)) return;
         const isJob = state.services.get(slotService(claim))?.spec.Mode?.ReplicatedJob;
         secondStarts[isJob ? 'jobs' : 'tasks'] += 1;
       },
