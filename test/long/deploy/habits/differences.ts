@@ -130,7 +130,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     says: '`down -v` asks first and needs `--yes` in scripts, because it deletes data on all hosts.',
     scripts: ['down-volumes'],
-    allows: (seen) => seen.command.endsWith('down -v') && isRefused(seen, '2'),
+    allows: (seen) => seen.command.endsWith('down -v') && isRefused(seen, '1'),
   },
   {
     says: '`run` never updates a dependency and always removes its container.',
