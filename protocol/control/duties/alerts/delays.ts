@@ -38,6 +38,8 @@ export const alertsOnEachReturn = ({ kind }: Problem): boolean => kind === 'roll
 
 type About = Pick<IncidentProblem, 'key' | 'kind' | 'subject'>;
 
+export const isOfAbsentHost = ({ key }: About): boolean => key.startsWith('host:');
+
 /** True if the host or service of the problem was removed. */
 export function isSubjectRemoved(state: State, member: About): boolean {
   const id = problemSubjectId(member);
@@ -56,7 +58,7 @@ export const needsMajorityToResolve = (
   state: State,
   incident: Incident | undefined,
   member: About,
-): boolean => member.key.startsWith('host:') && !incident?.isOfMinority && !isSubjectRemoved(state, member);
+): boolean => isOfAbsentHost(member) && !incident?.isOfMinority && !isSubjectRemoved(state, member);
 
 /**
  * True if a problem that is not listed any more may only be hidden: its host is away, or its service is

@@ -16,6 +16,7 @@ import { areTasksMoving } from '../../../views/problems/host-failed.ts';
 import {
   alertsOnEachReturn,
   FLAPPING_MS,
+  isOfAbsentHost,
   isSubjectRemoved,
   mayProblemBeHidden,
   RESOLVE_AFTER_MS,
@@ -262,7 +263,7 @@ function begin(look: Look, { causes, effects }: CausesAndEffects): void {
     number: former?.number ?? 0,
     endedAt: null,
     isFlapping: former !== undefined,
-    isOfMinority: first.key.startsWith('host:') && liveHosts(state).length * 2 < members.length,
+    isOfMinority: isOfAbsentHost(first) && liveHosts(state).length * 2 < members.length,
     toldTasks: undefined,
     members: [],
   };
