@@ -30,7 +30,7 @@ export const ALWAYS_FIRST = [
  * The longest that a file of the first tier should take on an idle machine. Those of `cli` mostly wait, six
  * at a time.
  */
-const MAX_COMPUTING_MS = 5_000;
+const MAX_COMPUTING_MS = 3_000;
 const MAX_CLI_MS = 20_000;
 /** Times vary from run to run, so a file is named only when it is well over its limit. */
 const TOLERANCE = 2;
