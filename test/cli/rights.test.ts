@@ -144,8 +144,6 @@ it('a reader may use only these routes besides GET and HEAD', () => {
   const open = [...needing('read', API_ROUTES), ...needing('read', DOCKER_ROUTES)];
   expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual([
     'POST /deploy/live-folders',
-    // It changes nothing.
-    'POST /stacks/:stack/finish',
     'POST /images/fit',
     'POST /whatif',
   ]);

@@ -67,7 +67,6 @@ async function ask(name: Name, route: keyof ApiRoutes, stack: string): Promise<s
       'POST /deploy': deploy,
       'POST /deploy/plan': deploy,
       'POST /deploy/tags': deploy,
-      'POST /stacks/:stack/finish': { stamp: 1 },
       'POST /deploy/local-files': { ...deploy, local: [] },
     },
     ...{ 'POST /stop': { names: [stack] }, 'POST /start': { names: [stack] }, 'POST /run': { service } },
