@@ -131,11 +131,6 @@ export const DEFAULT_TUNABLES = {
   drainMs: 2_500,
   /** time that a returning host has to resume the tasks of its earlier boot (rule C4) */
   adoptMs: 10_000,
-  /**
-   * an update that fails does not roll back automatically for this long after a host of the service was lost:
-   * most partitions are over by then (rule C24)
-   */
-  returnWaitMs: 300_000,
   /** a host that reaches nobody waits this long before it resumes its own tasks (rule C3) */
   resumeAloneMs: 2_000,
   /**
