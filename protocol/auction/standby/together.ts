@@ -10,6 +10,7 @@ import type { State } from '../../base/state.ts';
 import { shoalCommand } from '../../base/text/shell-word.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hostArgument, hostName, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { standbyPlan } from '../../model/volumes/standbys.ts';
@@ -171,7 +172,7 @@ function explainSeparation(
 
 /** A release that waits for its migration brings its settings later than the database does. */
 const withNextSettings = (state: State, set: VolumeSet): VolumeSet =>
-  volumeSetOf(state, firstVolume(set), ({ spec, next }) => next?.spec ?? spec);
+  volumeSetOf(state, firstVolume(set), latestSpec);
 
 /**
  * Warns of the volumes of a stack that would fail over to different points in time. `advised`: the moves that

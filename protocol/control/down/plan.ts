@@ -13,6 +13,7 @@ import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isFailure, serviceNamed, stackServices } from '../../model/services/find.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { copyHostsOf } from '../../model/volumes/home.ts';
 import { anonymousUseOf, isVolumeOfSource } from '../../model/volumes/of-slot.ts';
@@ -100,7 +101,7 @@ function refuseDown(
   if (isFailure(tried)) return deployer && tried.code === 'NOT_ALLOWED' ? advised(tried, '', advice) : tried;
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
-  const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
+  const specs = meant.map(latestSpec);
   const [byHand] = meant.flatMap((one) => [
     ...domainsAddedByCommand(one),
     ...routesProtectedByCommand(one).map(routeKey),

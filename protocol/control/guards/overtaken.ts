@@ -4,6 +4,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { shoalCommand } from '../../base/text/shell-word.ts';
 import { describeSpecChanges } from '../../model/services/changes.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import { isTakenBack, stackDeploys } from '../../views/queries/deploys.ts';
 import type { ChangeGuard, ChangeStep } from './change.ts';
 
@@ -30,5 +31,5 @@ function isChange({ held, spec }: ChangeStep): boolean {
     ...one,
     TaskTemplate: { ...one.TaskTemplate, ForceUpdate: 0 },
   });
-  return !held || describeSpecChanges(unforced(held.next?.spec ?? held.spec), unforced(spec)).length > 0;
+  return !held || describeSpecChanges(unforced(latestSpec(held)), unforced(spec)).length > 0;
 }

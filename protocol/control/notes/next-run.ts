@@ -1,5 +1,6 @@
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
 import { whyJobCannotRun } from '../../views/queries/job-room.ts';
 import { jobInfo } from '../../views/queries/jobs.ts';
@@ -13,7 +14,7 @@ export function addNextRunNote(state: State, result: DeployResult): void {
   const service = state.services.get(result.id);
   if (!service?.schedule) return;
   // A version that waits for its migration may bring another schedule.
-  const schedule = scheduleOf((service.next?.spec ?? service.spec).TaskTemplate);
+  const schedule = scheduleOf(latestSpec(service).TaskTemplate);
   const job = jobInfo(state, { ...service, schedule });
   if (!job) return;
   const why = job.isRunning ? null : whyJobCannotRun(state, service);

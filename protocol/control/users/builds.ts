@@ -9,9 +9,10 @@ import type { DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { stackServices } from '../../model/services/find.ts';
+import { currentAndNextSpecs } from '../../model/services/parts.ts';
 import { formerReleases } from '../../model/services/releases/list.ts';
 import { specsChangedBy } from '../../model/volumes/search.ts';
-import { currentAndNextSpecs, refuseStackAccess, userRefusal, whyAdminOnly } from './host-access.ts';
+import { refuseStackAccess, userRefusal, whyAdminOnly } from './host-access.ts';
 
 export function refuseImageUpload(user: User, image: string): Failure | null {
   const upload = parseUploadName(image);

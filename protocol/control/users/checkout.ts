@@ -18,10 +18,10 @@ import { readFileContent, type StoredFileContent } from '../../model/objects/fil
 import { readDeployFact, WRITTEN_PATHS_GROUP } from '../../model/services/deploy-facts.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import { withSpecLabels, writeGroup } from '../../model/services/write.ts';
 import { specsChangedBy } from '../../model/volumes/search.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
-import { latestSpec } from './grants.ts';
 import { whyAdminOnly } from './host-access.ts';
 
 /** How the deployer's file writes each of its paths, and the relative paths behind the stored ones. */

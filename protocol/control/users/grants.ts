@@ -1,7 +1,6 @@
 /** Tells what is granted to a stack (rule A10). */
 
 import type { User } from '../../base/contract/rights.ts';
-import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant, GrantInfo } from '../../base/contract/users.ts';
 import { ruleUnlessPublic } from '../../base/formats/access.ts';
 import { grantCovers, grantSubject, grantText, uniqueGrants } from '../../base/formats/grants.ts';
@@ -11,6 +10,7 @@ import { loadObject, loadObjects } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrantsType } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { stackServices } from '../../model/services/find.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import {
   exclusiveGrants,
@@ -20,8 +20,6 @@ import {
 } from '../../views/queries/grants.ts';
 import { isLatestSpecAdminOnly, whyAdminOnly } from './host-access.ts';
 import { type DeployerScope, grantsToRedeploy } from './shared-resources.ts';
-
-export const latestSpec = ({ spec, next }: Service): ServiceSpec => next?.spec ?? spec;
 
 /** A pruned service counts as removed already, since no command follows when its deploy has worked. */
 export const remainingServices = (state: State, stack: string): Service[] =>

@@ -27,6 +27,7 @@ import {
   type SpecMount,
 } from '../../model/services/options/mounts.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
+import { currentAndNextSpecs, latestSpec } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { followedWriterFolders } from '../../model/services/read-folders.ts';
 import { formerReleases } from '../../model/services/releases/list.ts';
@@ -36,9 +37,6 @@ import { settingsWithPrivilege } from './reach.ts';
 
 const TIME_ZONE = ['/etc/localtime', '/etc/timezone'];
 const PLAIN_TMPFS = /^(?:r[ow]|(?:no)?exec|nosuid|nodev|noatime|[ug]id|size|mode|nr_inodes)$/;
-
-export const currentAndNextSpecs = ({ spec, next }: Service): ServiceSpec[] =>
-  next?.spec ? [spec, next.spec] : [spec];
 
 const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(currentAndNextSpecs);
 
@@ -144,12 +142,7 @@ export const whyAdminOnly = (state: State, user: User, service: Service): string
 
 /** Like `whyAdminOnly`, but for the time after the updates that are under way. */
 export const isLatestSpecAdminOnly = (state: State, user: User, service: Service): boolean =>
-  whyTied(
-    state,
-    user,
-    service,
-    ({ spec, next }) => rootEquivalentSettings(state, user, next?.spec ?? spec)[0],
-  ) !== null;
+  whyTied(state, user, service, (one) => rootEquivalentSettings(state, user, latestSpec(one))[0]) !== null;
 
 function whyTied(
   state: State,

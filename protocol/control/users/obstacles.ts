@@ -10,17 +10,12 @@ import type { Grant } from '../../base/contract/users.ts';
 import { bareGrantName, grantCommand, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
 import { DOMAIN_ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { currentAndNextSpecs } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
 import { unrecordedVolumesFound } from '../../model/volumes/fresh.ts';
 import { adminOnlyHolder, effectiveGrants, isGranted } from './grants.ts';
-import {
-  currentAndNextSpecs,
-  describeDataBinds,
-  isBackupSecret,
-  userRefusal,
-  whyAdminOnly,
-} from './host-access.ts';
+import { describeDataBinds, isBackupSecret, userRefusal, whyAdminOnly } from './host-access.ts';
 import { labelAsSetting } from './reach.ts';
 import { type DeployerScope, type SharedResource, sharedResourcesOf } from './shared-resources.ts';
 

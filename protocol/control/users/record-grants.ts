@@ -22,6 +22,7 @@ import {
   stackGrantsType,
 } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import { readService } from '../../model/services/read.ts';
 import { isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { grantSubjects } from '../../views/queries/grants.ts';
@@ -29,7 +30,6 @@ import { addNotes } from '../notes/findings.ts';
 import {
   effectiveGrants,
   grantsInUse,
-  latestSpec,
   ownStackGrants,
   remainingServices,
   revocationsFor,

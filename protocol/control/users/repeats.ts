@@ -7,10 +7,10 @@ import { specForNextRun } from '../../auction/jobs/job-files.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { SERVICE_GROUPS } from '../../model/services/join.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import { readService, type Service } from '../../model/services/read.ts';
 import { isReleaseGroup } from '../../model/services/releases/record.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { latestSpec } from './grants.ts';
 
 const OF_A_REPEAT: string[] = [SERVICE_GROUPS.task, SERVICE_GROUPS.monitor, SERVICE_GROUPS.downtime];
 

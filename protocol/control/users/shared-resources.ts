@@ -19,7 +19,7 @@ import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volum
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import { specWithDeferredAddresses } from '../../model/services/deferred.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
-import { declaredDependencies } from '../../model/services/parts.ts';
+import { currentAndNextSpecs, declaredDependencies } from '../../model/services/parts.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { isNewVolume } from '../../model/volumes/fresh.ts';
@@ -36,7 +36,7 @@ import {
   storedGrants,
 } from '../../views/queries/grants.ts';
 import { foreignBuiltImageOf } from './builds.ts';
-import { currentAndNextSpecs, isBackupSecret, whyAdminOnly } from './host-access.ts';
+import { isBackupSecret, whyAdminOnly } from './host-access.ts';
 import { settingsWithPrivilege } from './reach.ts';
 
 /** A deployer and the stack that it acts on, in the state before the command. */

@@ -3,13 +3,14 @@
 import { digestOf } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
 import { MAX_REFUSED_DIGESTS, restoredRefusedDigests } from '../services/auto-release.ts';
+import { latestSpec } from '../services/parts.ts';
 import type { Service } from '../services/read.ts';
 import { type LastImageCheck, readImageCheck } from './checks.ts';
 import { type AutoUpdateSet, serviceImage } from './sets.ts';
 
 /** True if the service has this digest, or a release that waits will give it to the service. */
 export const hasImageDigest = (service: Service, digest: string): boolean =>
-  digestOf(serviceImage({ spec: service.next?.spec ?? service.spec })) === digest;
+  digestOf(serviceImage({ spec: latestSpec(service) })) === digest;
 
 interface Refusal {
   why: string;

@@ -9,6 +9,7 @@ import { flag, integer, object, optional, text } from '../../base/wire/shape.ts'
 import { readDuty } from '../../rows/records/duty.ts';
 import { NEWER_IMAGE_GROUP, readDeployFact } from './deploy-facts.ts';
 import { specImage } from './image.ts';
+import { latestSpec } from './parts.ts';
 import type { Service } from './read.ts';
 import { writeGroup } from './write.ts';
 
@@ -22,7 +23,7 @@ const newerShape = object({
 type NewerImage = ReturnType<typeof newerShape>;
 
 /** The image of the last release, which may still wait for its dependencies. */
-export const latestImageOf = ({ spec, next }: Service): string => specImage(next?.spec ?? spec);
+export const latestImageOf = (service: Service): string => specImage(latestSpec(service));
 
 export const serviceTagOf = (service: Service): string =>
   familiarImageName(withoutDigest(latestImageOf(service)));

@@ -8,6 +8,7 @@ import { formatStamp } from '../../base/time.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
+import type { Service } from './read.ts';
 
 export const DIGEST_PIN_GROUP = 'Pin';
 
@@ -23,6 +24,12 @@ export function pinnedTemplate(table: Table, id: string, task: RowEntry<ServiceB
 }
 
 export const stampOfEntry = ({ row }: RowEntry<ServiceBody>): string => formatStamp(row.hlc, row.origin);
+
+/** Returns the specification of the release that waits, or else the present one. */
+export const latestSpec = ({ spec, next }: Service): ServiceSpec => next?.spec ?? spec;
+
+export const currentAndNextSpecs = ({ spec, next }: Service): ServiceSpec[] =>
+  next?.spec ? [spec, next.spec] : [spec];
 
 export const isPlainObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -7,6 +7,7 @@ import { shortList } from '../../base/text/few-of.ts';
 import { shoalCommand } from '../../base/text/shell-word.ts';
 import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
+import { latestSpec } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { preReleaseRestoreFixes } from '../backups/before-release.ts';
@@ -25,7 +26,7 @@ import { rollbackOffer } from './rollback-offer.ts';
 
 /** The update would hide these writes, and has taken the standby of a volume along (rule D20). */
 function describeFormerMounts(state: State, service: Service): string {
-  const sources = sourcesHiddenBy(state, service, service.next?.spec ?? service.spec);
+  const sources = sourcesHiddenBy(state, service, latestSpec(service));
   if (sources.length === 0) return '';
   const { spec } = service;
   const guarded = volumeSources(spec).filter(

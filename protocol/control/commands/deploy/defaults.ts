@@ -7,11 +7,10 @@ import { restrictedUser } from '../../../base/formats/rights.ts';
 import { DATA_RESET_PATTERN } from '../../../base/formats/word-lists.ts';
 import type { Command, DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { asksRestartAlways } from '../../../model/services/parts.ts';
+import { asksRestartAlways, latestSpec } from '../../../model/services/parts.ts';
 import { type Service, shortName } from '../../../model/services/read.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { hasNonSystemBind } from '../../../model/volumes/folders.ts';
-import { latestSpec } from '../../users/grants.ts';
 import { whyAdminOnly } from '../../users/host-access.ts';
 
 function actionOf(held: Service): string {

@@ -8,6 +8,7 @@ import { currentGeneration } from '../../../rows/records/generation.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { fileUses } from '../../files/uses.ts';
 import { backupSecretsOf } from '../../services/backups.ts';
+import { currentAndNextSpecs } from '../../services/parts.ts';
 import type { Service } from '../../services/read.ts';
 import { formerReleases } from '../../services/releases/list.ts';
 import { beginCommandWrites, removeService } from '../../services/write.ts';
@@ -72,7 +73,8 @@ export function unusedFileVersions(state: State): FileVersion[] {
   const services = [...state.services.values()];
   const used = new Set(
     services
-      .flatMap(({ spec, next }) => [...fileUses(spec), ...fileUses(next?.spec ?? spec)])
+      .flatMap(currentAndNextSpecs)
+      .flatMap((spec) => fileUses(spec))
       .concat(services.flatMap(({ fallback }) => (fallback ? fileUses({ TaskTemplate: fallback.task }) : [])))
       .map(({ id }) => id)
       .concat(services.flatMap((service) => versionsOfOldTasks(state, service))),
