@@ -34,7 +34,7 @@ export function give(mesh: Mesh, { host: name = '', command: given }: Args): str
 /** Hosts that operators may still use: not those that are gone for good. */
 export const reachable = (mesh: Mesh): Host[] => mesh.hosts.filter((host) => !host.isGone);
 
-export const textOf = (what: Command): string =>
+const textOf = (what: Command): string =>
   what.command === 'deploy'
     ? what.services
         .map((s) => `${s.Name} ${s.TaskTemplate.ContainerSpec.Image} ${JSON.stringify(s.Mode)}`)

@@ -164,7 +164,7 @@ export function changedBy(stack: Stack, step: Step, version: number): [Name, Rel
 }
 
 /** Returns the releases of a failed deploy that stay. All apps share a repository, so none counts as data. */
-export function staying(changed: [Name, Release][]): [Name, Release][] {
+function staying(changed: [Name, Release][]): [Name, Release][] {
   const { migrate, db } = Object.fromEntries(changed) as Releases;
   // The apps wait for the migration, so they have not begun.
   if (migrate?.flaw) return changed.filter(([name]) => name === 'migrate' || name === 'db');

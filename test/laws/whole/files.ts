@@ -7,11 +7,11 @@ import type { ImageModel } from '../../../sim/engine/model.ts';
 
 export const STACK = 's';
 /** Every web container also listens here. Only a file that says so may publish this port. */
-export const ADMIN_PORT = 9_000;
+const ADMIN_PORT = 9_000;
 const PUBLISHED_ADMIN_PORT = 9_090;
 /** An access rule is attached to this name. */
 export const PRIVATE_NAME = 'private.test';
-export const NEIGHBOUR_PORT = 7_000;
+const NEIGHBOUR_PORT = 7_000;
 
 export interface StackFile {
   /** part of the image of the service in front; the containers crash if it contains `bad` */

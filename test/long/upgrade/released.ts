@@ -13,7 +13,7 @@ import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
 /** The commits of the previous release, and of the one that makes the stored restic repository. */
-export const RELEASES = { '0.3.0': '8504f90f', '0.8.0': 'b73fe993' };
+const RELEASES = { '0.3.0': '8504f90f', '0.8.0': 'b73fe993' };
 const PREVIOUS = '0.8.0';
 export type Release = keyof typeof RELEASES;
 

@@ -241,7 +241,7 @@ export function toObservedContainer(found: Inspected, oomSeen: boolean): Observe
  * Returns the health check without the start period and interval that shoal 0.7 added to the containers of an
  * update.
  */
-export function originalHealthcheck(check: Healthcheck, labels: Labels | null): Healthcheck {
+function originalHealthcheck(check: Healthcheck, labels: Labels | null): Healthcheck {
   const period = Number(labels?.[GIVEN_START_PERIOD_LABEL]);
   if (!Number.isInteger(period)) return check;
   const { StartPeriod, StartInterval, ...others } = check;

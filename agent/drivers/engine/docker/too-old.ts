@@ -33,7 +33,7 @@ export async function assertOptionsSupported(
 }
 
 /** Returns 44 for API 1.44, and NaN if the engine reports no version. */
-export async function readApiMinorVersion(connection: DockerApi, ms: number): Promise<number> {
+async function readApiMinorVersion(connection: DockerApi, ms: number): Promise<number> {
   const answer = await connection.call('report its version', ms, (docker) => docker.version());
   return Number(String(getField(answer, 'ApiVersion')).split('.')[1]);
 }
