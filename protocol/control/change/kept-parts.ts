@@ -14,12 +14,14 @@ import {
   keptNetworks,
   type NetworkApart,
   NO_REMOVALS,
+  passingNamesOf,
   reachedNetworksOf,
   specWithDeferredAddresses,
 } from '../../model/services/deferred.ts';
 import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import { hostPortsOf, type Service, shortName } from '../../model/services/read.ts';
 import { proxyOptionsOf } from '../../model/services/routes.ts';
+import { replacementOf } from '../../model/volumes/replacement.ts';
 import { dnsNamesOf } from '../../model/volumes/successors.ts';
 import {
   routesOfReleases,
@@ -120,6 +122,28 @@ export function deferNetworkRemovals(
       removals.settings = { ...kept.settings, [labelGroup(ENCRYPTED_NETWORKS_LABEL)]: encrypted.join() };
     return removals;
   };
+}
+
+/**
+ * Adds the DNS names that other services take from `held`. They wait for the verdict, unless the new owner
+ * works already, or the old one has data: writes should not go to two places for long.
+ */
+export function deferPassingNames(
+  { services: steps, stack = null }: Change,
+  updating: readonly ChangeStep[],
+  held: Service,
+  kept: DeferredRemovals,
+): DeferredRemovals {
+  const namesIn = (some: readonly ChangeStep[]): string[] =>
+    some.flatMap(({ spec }) => dnsNamesOf(spec, stack));
+  const earlier = passingNamesOf(held);
+  const own = [...namesIn(steps.filter((step) => step.held === held)), ...kept.aliases];
+  const taken = [shortName(held), ...activeAliasesOf(held)].filter((name) => namesIn(steps).includes(name));
+  const names = without([...new Set([...taken, ...(earlier?.names ?? [])])], own);
+  if (names.length === 0 || kept.pruned === 'stopped') return kept;
+  const isUnproven = namesIn(updating).some((name) => names.includes(name));
+  const isHeld = isUnproven && !replacementOf(held).isStopFirst && (earlier?.isHeld ?? true);
+  return { ...kept, passing: { names, since: earlier?.since, isHeld } };
 }
 
 /**

@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import { isAbsent } from '../../model/services/deferred.ts';
 import { reservationsOf, type Service } from '../../model/services/read.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
-import { needsPartOf } from '../../model/volumes/successors.ts';
+import { hasNameOf, needsPartOf } from '../../model/volumes/successors.ts';
 import { servingClaims } from '../../network/domains/served.ts';
 import type { ChangeStep } from '../guards/change.ts';
 
@@ -18,7 +18,9 @@ export function canRunBeside(state: State, pruned: Service, steps: readonly Chan
     replacementOf(pruned).isStopFirst || tasks.some(({ row }) => takesNoRequests(state, pruned, row.id));
   // Any new service may be the replacement of the pruned one.
   const isRival = ({ held, spec }: ChangeStep): boolean =>
-    isAbsent(held) && (runsAlone || (reserves(spec) && reserves(pruned.spec)));
+    isAbsent(held)
+      ? runsAlone || (reserves(spec) && reserves(pruned.spec))
+      : runsAlone && hasNameOf(spec, pruned);
   return !steps.some((step) => isRival(step) || needsPartOf(step, pruned));
 }
 

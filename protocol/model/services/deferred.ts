@@ -3,8 +3,18 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { routeKey } from '../../base/formats/route.ts';
-import type { Hlc } from '../../base/time.ts';
-import { list, object, oneOf, optional, plainObject, readIfValid, text } from '../../base/wire/shape.ts';
+import { type Hlc, hlcOfStamp } from '../../base/time.ts';
+import {
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  optional,
+  plainObject,
+  readIfValid,
+  text,
+} from '../../base/wire/shape.ts';
 import { generationFloor } from '../../rows/records/rollout.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 import {
@@ -18,6 +28,7 @@ import { ingressPortsOf } from './parts.ts';
 import { portKey, withoutAddresses } from './published.ts';
 import type { Service } from './read.ts';
 import { withReleaseSettings } from './release-settings.ts';
+import { isOpen } from './releases/record.ts';
 import { withFormerAccessRule } from './releases/setup.ts';
 import { routesInLabel } from './routes.ts';
 
@@ -39,6 +50,11 @@ const shape = object({
   handedOver: names,
   /** the handed-over networks that the service keeps, each with the services that it must not meet there */
   apart: optional(list(object({ network: text(4_096), from: names }))),
+  /**
+   * the DNS names that another service gets. `since`: the stamp of the deploy that first passed them, unless
+   * it is this one. `isHeld`: they wait for the verdict, and not only for a healthy task of that service
+   */
+  passing: optional(object({ names, since: optional(integer()), isHeld: flag })),
   /** the addresses that another service gets, such as `8080/tcp` and `a.example.com/api` */
   moved: names,
   /** the addresses that no service gets */
@@ -71,6 +87,7 @@ export const NO_REMOVALS: DeferredRemovals = {
   early: [],
   handedOver: [],
   apart: undefined,
+  passing: undefined,
   moved: [],
   dropped: [],
   added: [],
@@ -110,7 +127,23 @@ export const keptNetworks = ({ networks, apart = [] }: DeferredRemovals = NO_REM
 
 export const hasDeferredRemovals = (one: DeferredRemovals): boolean =>
   keptNetworks(one).length + one.aliases.length + deferredAddresses(one).length > 0 ||
+  one.passing !== undefined ||
   one.pruned !== undefined;
+
+/** Names that a service gives up, but that still lead to it from containers of releases before `since`. */
+export interface PassingNames {
+  names: string[];
+  since: Hlc;
+  /** false: only while their new owner has no healthy task */
+  isHeld: boolean;
+}
+
+export function passingNamesOf({ deferred, releases }: Service): PassingNames | undefined {
+  if (!deferred?.passing) return undefined;
+  const release = releases.findLast(({ keeps }) => keeps);
+  const { names, since = release ? hlcOfStamp(release.id) : deferred.stamp, isHeld } = deferred.passing;
+  return { names, since, isHeld: isHeld && release !== undefined && isOpen(release) };
+}
 
 function servedNames(
   service: Service,

@@ -21,7 +21,7 @@ const devicesOf = (spec: ServiceSpec): string[] =>
 const overlap = (all: readonly string[], others: readonly string[]): boolean =>
   all.some((one) => others.includes(one));
 
-/** True if the step needs a volume, folder, device, name or host port of the pruned service. */
+/** True if the step needs a volume, folder, device or host port of the pruned service. */
 export function needsPartOf(
   { held, spec }: { held: Service | undefined; spec: ServiceSpec },
   pruned: Service,
@@ -33,11 +33,13 @@ export function needsPartOf(
   const gained = ownedBy(spec).filter((one) => !shared.includes(one));
   return (
     overlap(gained, ownedBy(pruned.spec)) ||
-    overlap(dnsNamesOf(spec, pruned.stack), dnsNamesOf(pruned.spec, pruned.stack)) ||
     hasHostPortOf(spec, pruned.spec) ||
     hasHostPortOf(pruned.spec, spec)
   );
 }
+
+export const hasNameOf = (spec: ServiceSpec, pruned: Service): boolean =>
+  overlap(dnsNamesOf(spec, pruned.stack), dnsNamesOf(pruned.spec, pruned.stack));
 
 /** A successor has the program, some data, an address or a name of the service whose place it takes. */
 export function takesPlaceOf(spec: ServiceSpec, old: ServiceSpec, stack: string): boolean {

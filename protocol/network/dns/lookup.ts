@@ -14,6 +14,7 @@ import {
   taskDnsName,
   type ZoneServiceEntry,
 } from './owners.ts';
+import { hasPassedFor, preferenceOf } from './rivals.ts';
 import { isIntranetName, isLocalhost, isPrivateDnsName, reversedAddress } from './special.ts';
 import { outranksTaskNames, subjectsOfTaskName } from './task-names.ts';
 import type { MeshZone } from './zone.ts';
@@ -140,7 +141,7 @@ function findOurs(
  */
 function isInResolvedStack(zone: MeshZone, subject: NameSubject, client: DnsClient): boolean {
   const base = 'base' in subject ? subject.base : undefined;
-  if (base === undefined) return true;
+  if (base === undefined || subject.kind === 'service') return true;
   const resolved = chooseOwner(zone.nodes.get(base)?.owners ?? [], client);
   return resolved !== undefined && stackOf(resolved.subject) === stackOf(subject);
 }
@@ -177,12 +178,12 @@ function isEmptyPortName(zone: MeshZone, relative: string, client: DnsClient): b
 }
 
 /**
- * Chooses the owner of a name that several services claim: the best rank, then the older id (rule R3). A bare
- * name that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the
- * client come first.
+ * Chooses the owner of a name that several services claim: the best rank, then one that can answer, then the
+ * older id (rule R3). A bare name that only other stacks hold, and several of them, has no owner (rule N6);
+ * stacks on a network of the client come first.
  */
 function chooseOwner(all: readonly DnsNameNode[], client: DnsClient): DnsNameNode | undefined {
-  const owners = all.filter(({ subject }) => !isHidden(subject, client));
+  const owners = all.filter(({ subject }) => !isHidden(subject, client) && !hasPassedFor(subject, client));
   if (owners.length <= 1) return owners[0];
   const ranks = owners.map(({ subject }) => {
     const isApart = 'entry' in subject && !sharesNetwork(client, subject.entry);
@@ -192,7 +193,10 @@ function chooseOwner(all: readonly DnsNameNode[], client: DnsClient): DnsNameNod
   const rivals = owners.filter((_, i) => ranks[i] === best);
   if (isForeignBare(best) && new Set(rivals.map(({ subject }) => stackOf(subject))).size > 1)
     return undefined;
-  return rivals.reduce((one, other) => (idOf(other.subject) < idOf(one.subject) ? other : one));
+  return rivals.reduce((one, other) => {
+    const lead = preferenceOf(other.subject) - preferenceOf(one.subject);
+    return lead < 0 || (lead === 0 && idOf(other.subject) < idOf(one.subject)) ? other : one;
+  });
 }
 
 /**

@@ -16,7 +16,7 @@ type Scope = 'qualified' | 'full' | 'bare';
 
 export type ServiceNameSubject =
   /** `isOfTasks`: the name begins with `tasks.`, and always gives the addresses of containers */
-  | { kind: 'service'; entry: ZoneServiceEntry; scope: Scope; isOfTasks: boolean }
+  | { kind: 'service'; entry: ZoneServiceEntry; scope: Scope; base?: string; isOfTasks: boolean }
   /** `base`: the name of the service that this name lies below */
   | { kind: 'slot'; entry: ZoneServiceEntry; scope: Scope; base?: string; slot: string }
   /** `name`: one that Docker gives a container; replicas may share a hostname */
@@ -75,7 +75,7 @@ function baseNames(service: ZoneService): [name: string, scope: Scope][] {
     bases.push([`${name}.${stack}`, 'qualified']);
   if (!isReserved(full)) bases.push([full, 'full']);
   if (name !== full && !isReserved(name)) bases.push([name, 'bare']);
-  for (const alias of (service.aliases ?? []).map(lowerCase)) {
+  for (const alias of [...(service.aliases ?? []), ...(service.passing?.names ?? [])].map(lowerCase)) {
     if (isReserved(alias)) continue;
     if (stack !== undefined && !isReserved(stack)) bases.push([`${alias}.${stack}`, 'qualified']);
     bases.push([alias, 'bare']);
@@ -111,8 +111,8 @@ const ownedBases = ({ service }: ZoneServiceEntry): [base: string, scope: Scope]
 /** Lists the names that the service has without any task, relative to the domain, with their meanings. */
 export const serviceDnsNames = (entry: ZoneServiceEntry): OwnedName[] =>
   ownedBases(entry).flatMap(([base, scope]): OwnedName[] => [
-    [base, { kind: 'service', entry, scope, isOfTasks: false }],
-    [`tasks.${base}`, { kind: 'service', entry, scope, isOfTasks: true }],
+    [base, { kind: 'service', entry, scope, base, isOfTasks: false }],
+    [`tasks.${base}`, { kind: 'service', entry, scope, base, isOfTasks: true }],
   ]);
 
 /** Lists the names that these members give their service. A port's name comes once for each task. */

@@ -4,6 +4,7 @@
 
 import type { IpBlock } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
+import type { PassingNames } from '../../model/services/deferred.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 
 export interface ZoneTask {
@@ -66,6 +67,8 @@ export interface ZoneService {
   isRemoved?: true;
   /** part of a clone: only the clone's own tasks find it by a name without its stack */
   isClone?: true;
+  /** the younger of two services that both sides of a partition have created; it may have other data */
+  isDuplicate?: true;
   /** its tasks belong to their hosts, since it is global or each replica has volumes of its own (rule N27) */
   isHostBound?: true;
   /** its tasks are named after their hosts */
@@ -74,6 +77,8 @@ export interface ZoneService {
   hostname?: string;
   /** further names within its stack */
   aliases?: string[];
+  /** the names that a deploy is giving to another service (rule C91) */
+  passing?: PassingNames;
   /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */
   resolvers?: string[];
   /** it sets search domains, which replace those of the host */

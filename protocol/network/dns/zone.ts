@@ -7,6 +7,7 @@ import type { IpBlock } from '../../base/addresses/range.ts';
 import { parseSubnet, type Subnet } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
 import { listChanges } from '../../base/list-edits.ts';
+import type { Generation } from '../../rows/records/generation.ts';
 import { clearDnsClients, createDnsClientCache, type DnsClientCache } from './client.ts';
 import { encodeName, isDnsName, lowerCase, parentDnsName } from './name.ts';
 import {
@@ -44,6 +45,8 @@ export interface TaskAtAddress {
   isHere: boolean;
   /** false: no answer names it to others, since it has not started yet or will end soon */
   isNamed: boolean;
+  /** known only for tasks that are named */
+  generation?: Generation | undefined;
 }
 
 export interface MeshZone {
@@ -180,7 +183,8 @@ const sameNames = (one: ZoneService, other: ZoneService): boolean =>
   one.stack === other.stack &&
   one.hostname === other.hostname &&
   one.isRemoved === other.isRemoved &&
-  one.aliases?.join() === other.aliases?.join();
+  one.aliases?.join() === other.aliases?.join() &&
+  one.passing?.names.join() === other.passing?.names.join();
 
 /** Touches only the names of the members that differ, since a service may have thousands. */
 function changeMembers(zone: MeshZone, entry: ZoneServiceEntry, service: ZoneService): void {
@@ -216,10 +220,11 @@ function removeMembers(zone: MeshZone, entry: ZoneServiceEntry, members: ZoneMem
 
 function knownTasks({ self }: MeshZone, entry: ZoneServiceEntry, members: ZoneMembers): TaskAtAddress[] {
   const { tasks, starting = [], clients = [] } = members;
-  const named = [...tasks, ...starting].flatMap(({ containerAddress: address, slot, host, flat }) =>
-    address !== undefined && (host === self || flat)
-      ? { entry, address, slot, isHere: host === self, isNamed: true }
-      : [],
+  const named = [...tasks, ...starting].flatMap(
+    ({ containerAddress: address, slot, host, flat, generation }) =>
+      address !== undefined && (host === self || flat)
+        ? { entry, address, slot, isHere: host === self, isNamed: true, generation }
+        : [],
   );
   return [
     ...clients.map(([address, slot]) => ({ entry, address, slot, isHere: true, isNamed: false })),

@@ -30,3 +30,19 @@ test("a clone's short names count only for its own tasks", () => {
   applyDelta(own, { serial: 9, services: [['01', services[0]!]] });
   expect(brief(own, 'my.site', 'A', { client: SHOP })).toBe(brief(mesh(), 'my.site', 'A', { client: SHOP }));
 });
+
+test.each([
+  [{}, true],
+  [{ isDuplicate: true as const }, false],
+])('a younger service with %j answers for an alias whose older one has no task: %s', (more, answers) => {
+  const own = mesh();
+  const younger = { ...web, id: '99', name: 'other', fullName: 'shop_other', ...more };
+  applyDelta(own, {
+    serial: 8,
+    services: [
+      ['01', { ...web, tasks: [] }],
+      ['99', younger],
+    ],
+  });
+  expect(brief(own, `site.shop.${DOMAIN}`, 'A', { client: HERE }).includes('172.17.0.2')).toBe(answers);
+});
