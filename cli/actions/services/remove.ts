@@ -2,6 +2,7 @@ import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { RemovalResult } from '../../../protocol/base/contract/stacks.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
+import { isOfKind } from '../../base/failure.ts';
 import { createConsent } from '../../connection/consent.ts';
 import { type Context, show } from '../../connection/context.ts';
 
@@ -59,6 +60,9 @@ function joined(all: RemovalResult[]): RemovalResult {
   };
 }
 
+const leavesSidecar = (error: unknown): boolean =>
+  isOfKind(error, 'unconfirmed') && (error.findings ?? []).some(({ kind }) => kind === 'start-order');
+
 export const removeServices = async (
   context: Context,
   services: readonly string[],
@@ -67,15 +71,25 @@ export const removeServices = async (
   const consent = createConsent(context, yes);
   const removals: RemovalResult[] = [];
   let last: ApiEnvelope<RemovalResult> | undefined;
+  const left = [...services];
+  /** Passes over services that would leave a sidecar behind, since the sidecar may come later in the list. */
+  async function removeNext(confirm: string | undefined, at = 0): Promise<ApiEnvelope<RemovalResult>> {
+    try {
+      const answer = await context.call('DELETE /services/:service', {
+        params: { service: left[at]! },
+        query: { confirm },
+        deadlineMs: REMOVAL_TIMEOUT_MS,
+      });
+      left.splice(at, 1);
+      return answer;
+    } catch (error) {
+      if (!leavesSidecar(error) || at === left.length - 1) throw error;
+      return removeNext(confirm, at + 1);
+    }
+  }
   try {
-    for (const service of services) {
-      last = await consent.send((confirm) =>
-        context.call('DELETE /services/:service', {
-          params: { service },
-          query: { confirm },
-          deadlineMs: REMOVAL_TIMEOUT_MS,
-        }),
-      );
+    while (left.length > 0) {
+      last = await consent.send(removeNext);
       removals.push(last.data);
     }
   } catch (error) {

@@ -1,14 +1,16 @@
 /** Checks what services wait for before they start (rules C25, C40). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { question } from '../../base/failures/consent.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { findDependencyCycle, readDependsOn } from '../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { containerJoins } from '../../model/services/options/joins.ts';
+import { type ContainerJoin, containerJoins } from '../../model/services/options/joins.ts';
 import { declaredDependencies } from '../../model/services/parts.ts';
+import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import type { Change, GuardFault } from './change.ts';
-import { unprefixedFaultsPerService } from './change.ts';
+import { unprefixedFaultsPerService, untouchedServices } from './change.ts';
 
 /** Finds services that depend on an unknown one, or that wait for each other in a cycle. */
 export function startOrderGuard(state: State, change: Change): GuardFault[] {
@@ -38,6 +40,34 @@ function faultsOf(
   );
   return unknown.map(({ service }) => `service ${Name} depends on ${service}, which does not exist`);
 }
+
+const PARTS: Record<ContainerJoin['part'], string> = {
+  network: 'network',
+  pid: 'processes',
+  ipc: 'shared memory',
+  volumes: 'volumes',
+};
+
+/** Finds sidecars that stay, although the change removes the service whose container they use. */
+export function abandonedSidecarGuard(state: State, change: Change): GuardFault[] {
+  const { services, removed = [] } = change;
+  if (removed.length === 0) return [];
+  const others = untouchedServices(state, change).filter((one) => !isOneOff(one) && !isStopped(one));
+  return [...others, ...services].flatMap(({ spec }) => {
+    const join = containerJoins(spec).find(({ service }) => removed.some(({ name }) => name === service));
+    if (!join) return [];
+    const why = `${spec.Name} uses the ${PARTS[join.part]} of ${join.service}, and cannot start again without it`;
+    return { ...failure('BAD_SPEC', why), service: spec.Name };
+  });
+}
+
+/** Confirms that the removal of a service leaves its sidecars behind, and nothing else. */
+export const sidecarConfirmation = (state: State, removed: Service): string =>
+  abandonedSidecarGuard(state, { origin: 'remove', services: [], removed: [removed] })
+    .map(
+      ({ service = '', message }) => question('start-order', { type: 'service', name: service }, message).id,
+    )
+    .join();
 
 /**
  * Returns the services that must run first: the `depends_on` targets, and the services whose network,

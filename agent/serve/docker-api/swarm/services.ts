@@ -1,4 +1,5 @@
 /** The routes that read and remove services. */
+import { sidecarConfirmation } from '../../../../protocol/control/guards/start-order.ts';
 import { modeOf } from '../../../../protocol/model/services/parts.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { findSwarmObject } from '../../../../protocol/views/swarm/objects.ts';
@@ -53,7 +54,10 @@ export const SERVICE_ROUTES: DockerRoutes = {
     }),
   ),
   'DELETE /services/:id': forAdmins(async (request) => {
-    await swarmCommand(request, { command: 'removeServices', services: [namedService(request).id] });
+    const service = namedService(request);
+    // `docker stack rm` removes one service after the other, in any order, and cannot confirm anything.
+    const confirm = readSwarm(request, (state) => sidecarConfirmation(state, service));
+    await swarmCommand(request, { command: 'removeServices', services: [service.id], confirm });
     return {};
   }),
 };
