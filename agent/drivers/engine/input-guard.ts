@@ -1,12 +1,23 @@
 /**
  * Keeps a command from mistaking interrupted input for complete input. The socket closes when the agent dies,
  * which looks like the end of the input. So a shell keeps the socket open too, and kills the command before
- * closing it (rule D13).
+ * closing it (rule D13). In a container that shell ends with the agent, so an agent that exits also kills the
+ * command itself.
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { waitForStreamDrain } from './writing.ts';
+
+const KILL_MS = 5_000;
+
+/** the command lines that kill the commands whose shells still wait */
+const unfinished = new Set<string[]>();
+
+process.on('exit', () => {
+  for (const [program = '', ...words] of unfinished)
+    spawnSync(program, words, { stdio: 'ignore', timeout: KILL_MS });
+});
 
 export interface GuardedStdin {
   write(bytes: Uint8Array): Promise<void>;
@@ -33,6 +44,8 @@ export async function killOnBrokenStdin(socket: Writable, kill: string[]): Promi
   });
   await once(shell, 'spawn');
   shell.unref();
+  unfinished.add(kill);
+  shell.once('exit', () => unfinished.delete(kill));
   const orders = shell.stdin!.on('error', () => undefined);
   const letGo = (line: string): void => {
     if (orders.writable) orders.end(line);
@@ -44,6 +57,9 @@ export async function killOnBrokenStdin(socket: Writable, kill: string[]): Promi
     },
     end: () => void socket.end(),
     close: () => letGo(''),
-    release: () => letGo('\n'),
+    release() {
+      unfinished.delete(kill);
+      letGo('\n');
+    },
   };
 }
