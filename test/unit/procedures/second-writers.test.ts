@@ -10,7 +10,8 @@ import {
   JOINED_SERVICES_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { runFor, command as tell } from '../../../sim/mesh/mesh.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
+import { runFor, stateOf, command as tell } from '../../../sim/mesh/mesh.ts';
 import { DATABASE, mounting } from '../mesh/control/system-folders.ts';
 import { deploying, usersMesh } from '../mesh/users.ts';
 import { ask } from './ask.ts';
@@ -155,6 +156,25 @@ describe('a stopped database', () => {
       });
     },
   );
+
+  it('reports a forgotten command that keeps it waiting, and starts after the printed fix', async () => {
+    const mesh = await newMesh(1);
+    await mesh.deploy('shop', [db]);
+    const machine = mesh.bed.machines.get('h1')!;
+    const problems = () => listProblems(stateOf(machine.host));
+    withImageCommand(machine.member);
+    tell(mesh.bed.mesh, machine.host, { command: 'stop', names: ['shop_db'] });
+    await play(mesh.bed, 15_000);
+    const asked = ask(machine, { route: 'POST /run', body: { service: 'shop_db' } });
+    await play(mesh.bed, 5_000);
+    tell(mesh.bed.mesh, machine.host, { command: 'start', names: ['shop_db'] });
+    await play(mesh.bed, 70_000);
+    expect(problems()).toMatchObject([{ kind: 'tasks-missing', severity: 'critical' }]);
+    const [, command] = /shoal service rm ([\w-]+)/.exec(problems()[0]!.cause ?? '')!;
+    tell(mesh.bed.mesh, machine.host, { command: 'removeServices', services: [command!] });
+    await play(mesh.bed, 40_000, () => asked.end() && problems().length === 0);
+    expect(problems()).toEqual([]);
+  });
 
   it('waits for such a command of its file when it is first deployed', async () => {
     const mesh = await newMesh(1);
