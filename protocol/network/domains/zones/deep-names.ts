@@ -17,6 +17,6 @@ export function cloudflareDepthNotes(state: State, name: string): string[] {
   if (zone?.settings?.provider !== 'cloudflare' || !isNestedSubdomain(state, name)) return [];
   if (!domainSettings(state).trustedProxies.includes('cloudflare')) return [];
   return [
-    `Cloudflare's free certificate does not cover ${name}, so shoal does not turn on Cloudflare's proxy for it: use a name one level below ${zone.name}, or buy a certificate there and turn the proxy on yourself`,
+    `Cloudflare's free certificate does not cover ${name}, so HTTPS fails while its records are proxied: use a name one level below ${zone.name}, buy a certificate there, or set its records to "DNS only", which reveals the hosts' addresses`,
   ];
 }

@@ -68,13 +68,23 @@ function stateOf(
   return isWildcardDomain(name) ? 'empty' : 'wildcard';
 }
 
+/** One proxied record puts the whole name behind Cloudflare's proxy. */
+const showsAddresses = ({ records }: RecordsAndOwnership): boolean =>
+  records.length > 0 && records.every(({ isProxied }) => !isProxied);
+
+/**
+ * A deep name may have no certificate at the proxy, but only goes round it if that gives nothing away.
+ * `areAddressesPublic`: another name of the zone shows the hosts' addresses.
+ */
 export function isCloudflareProxied(
   state: State,
   name: string,
-  { records, isOfWildcard }: RecordsAndOwnership,
+  found: RecordsAndOwnership,
+  areAddressesPublic = false,
 ): boolean {
-  const wasProxied = records.some(({ isProxied }) => isProxied);
-  if (isNestedSubdomain(state, name)) return wasProxied && !isOfWildcard;
+  const wasProxied = found.records.some(({ isProxied }) => isProxied);
+  if (isNestedSubdomain(state, name) && (areAddressesPublic || showsAddresses(found)))
+    return wasProxied && !found.isOfWildcard;
   return wasProxied || domainSettings(state).trustedProxies.includes('cloudflare');
 }
 
@@ -83,6 +93,7 @@ function changeOf(
   entry: PublicNameMemory,
   found: RecordsAndOwnership,
   all: readonly PublicIpVerdict[],
+  areAddressesPublic: boolean,
 ): DnsChange {
   const { name, unusedSince } = entry;
   const verdicts = all.map((one) =>
@@ -94,9 +105,10 @@ function changeOf(
   const isWhole = presentHosts(state).every((host) => hostState(state, host) !== 'failed');
   if (unusedSince !== null && state.wall - unusedSince >= UNUSED_MS && isWhole)
     return { add: [], remove: [...records.filter(({ value }) => verdictOn(value)), ...found.marks] };
+  const isProxied = isCloudflareProxied(state, name, found, areAddressesPublic);
   const add = verdicts
     .filter(({ is, memory }) => is === 'add' && !records.some(({ value }) => value === memory.address))
-    .map(({ memory }) => addressRecord(name, memory.address, isCloudflareProxied(state, name, found)));
+    .map(({ memory }) => addressRecord(name, memory.address, isProxied));
   if (entry.state === 'empty')
     return { add: add.length > 0 ? [...add, ownershipRecord(name, state.identity.mesh)] : [], remove: [] };
   const { gone = [], kept = [] } = Object.groupBy(records, ({ value }) =>
@@ -128,9 +140,10 @@ export function planPublicZone(
   const own = all.filter(({ entry }) => entry.state === 'own').flatMap((one) => one.found.records);
   const inDns = new Set(own.map(({ value }) => value));
   const verdicts = judgePublicAddresses(state, { ...evidence, remembered: before.addresses, inDns });
+  const areAddressesPublic = all.some((one) => one.entry.state === 'own' && showsAddresses(one.found));
   const changes = all
     .filter(({ entry }) => entry.state === 'own' || entry.state === 'empty')
-    .map((one) => changeOf(state, one.entry, one.found, verdicts))
+    .map((one) => changeOf(state, one.entry, one.found, verdicts, areAddressesPublic))
     .filter(({ add, remove }) => add.length + remove.length > 0);
   const removed = new Set(changes.flatMap(({ remove }) => remove));
   const leaving = verdicts
