@@ -1,5 +1,5 @@
 /**
- * Removing a service opens nothing: its access rule is on its domain again whenever its stack serves that,
+ * Removing a service opens nothing: its access rule is back whenever the service or its domain is,
  * until somebody says `public` (rule E22).
  */
 import { expect, it } from 'vitest';
@@ -31,13 +31,13 @@ it.each(SEEDS)('a rule outlasts its service, seed %i', (seed) => {
     give(deploying('shop', [OTHER, ...services], { prune: true }));
   // A name that two services share cannot get the rule as a whole.
   give(deploying('blog', [site('blog_web', 'a.test/blog', 'public')]));
-  let [name, rule] = ['shop_web', 'open'];
+  let [name, domain, rule] = ['shop_web', 'a.test', 'open'];
   const isByLabel = seed % 2 === 0;
   deploy(site(name, 'a.test'));
   for (let step = 0; step < 4; step++) {
     if (step === 0 || randomBelow(random, 2) === 0) {
       const access = pick(random, step === 0 ? [ONLY, 'staff'] : [ONLY, 'staff', 'public']);
-      if (isByLabel) deploy(site(name, 'a.test', access));
+      if (isByLabel) deploy(site(name, domain, access));
       else give({ command: 'expose', service: name, routes: [], access });
       rule = access === 'public' ? 'open' : access;
     }
@@ -46,9 +46,10 @@ it.each(SEEDS)('a rule outlasts its service, seed %i', (seed) => {
       () => give({ command: 'removeServices', services: [name] }),
       () => deploy(),
     ])();
-    name = pick(random, ['shop_web', 'shop_site']);
-    deploy(site(name, 'a.test'));
-    expect(served().sort()).toEqual([`a.test ${rule}`, 'a.test/blog open']);
+    if (randomBelow(random, 3) === 0) domain = `step-${step}.test`;
+    else name = pick(random, ['shop_web', 'shop_site']);
+    deploy(site(name, domain));
+    expect(served().sort()).toEqual([`${domain} ${rule}`, 'a.test/blog open'].sort());
   }
 });
 
@@ -116,11 +117,52 @@ it('a private service that a public one has replaced leaves no rule', () => {
 
 const keptIn = (state: State): string[] => loadObjects(state, keptRulesType).map(({ name }) => name);
 
-it('a preview leaves no record of the rule in its file', () => {
-  const { state, tell } = withRules();
-  expect(tell(deploying('pr-1', [site('pr-1_web', 'a.test', 'staff')], { expiresMs: 86_400_000 }))).toBe('');
-  expect(tell({ command: 'removeStack', stack: 'pr-1' })).toBe('');
-  expect(keptIn(state())).toEqual([]);
+it('a preview comes back private too', () => {
+  const { tell, served } = withRules();
+  const preview = (access?: string) =>
+    tell(deploying('pr-1', [site('pr-1_web', 'a.test', access)], { expiresMs: 86_400_000 }));
+  expect([preview('staff'), tell({ command: 'removeStack', stack: 'pr-1' }), preview()]).toEqual([
+    '',
+    '',
+    '',
+  ]);
+  expect(served()).toEqual(['a.test staff']);
+});
+
+it('a service that is public under another name leaves the rule to its former name alone', () => {
+  const { deploy, tell, served } = removedPrivateSite();
+  deploy(site('shop_web', 'c.test', 'public'));
+  tell({ command: 'removeStack', stack: 'shop' });
+  deploy(site('shop_web', 'c.test'), site('shop_admin', 'a.test'));
+  expect(served().sort()).toEqual([`a.test ${ONLY}`, 'c.test open']);
+});
+
+function removeMany(state: State, count: number): State {
+  const copy = copyState(state);
+  for (let at = 0; at < count; at++) {
+    const stack = `pr-${at}`;
+    beginCommandWrites(copy);
+    const removed = { id: stack, spec: site(stack, `${stack}.test`, 'staff') };
+    keepAccessRules(copy, [removed as Service]);
+  }
+  return copy;
+}
+
+it("a label's rule stays as long as its stack has data, and a preview's goes before the others", () => {
+  const { mesh, state, tell } = withRules();
+  const Mounts = [{ Type: 'volume' as const, Source: 'shop_data', Target: '/data' }];
+  const db = spec('shop_db');
+  db.TaskTemplate.ContainerSpec.Mounts = Mounts;
+  tell(deploying('shop', [site('shop_web', 'a.test', 'staff'), db]));
+  tell(deploying('blog', [site('blog_web', 'b.test', 'staff')]));
+  tell(deploying('try', [site('try_web', 'c.test', 'staff')], { expiresMs: 86_400_000 }));
+  runFor(mesh, 10_000);
+  const stacks = ['shop', 'blog', 'try'];
+  for (const stack of stacks) expect(tell({ command: 'removeStack', stack })).toBe('');
+  const leftAfter = (count: number) =>
+    keptIn(removeMany(state(), count)).filter((one) => stacks.includes(one));
+  expect(leftAfter(MAX_STACKS_WITH_KEPT_LABELS - 1).sort()).toEqual(['blog', 'shop']);
+  expect(leftAfter(MAX_STACKS_WITH_KEPT_LABELS)).toEqual(['shop']);
 });
 
 it("only the newest records of labels' rules are kept, but all of commands", () => {
@@ -128,14 +170,7 @@ it("only the newest records of labels' rules are kept, but all of commands", () 
   deploy(site('shop_web', 'a.test'));
   tell({ command: 'expose', service: 'shop_web', routes: [], access: ONLY });
   tell({ command: 'removeStack', stack: 'shop' });
-  const copy = copyState(state());
-  for (let at = 0; at <= MAX_STACKS_WITH_KEPT_LABELS; at++) {
-    const stack = `pr-${at}`;
-    beginCommandWrites(copy);
-    const removed = { id: stack, spec: site(stack, `${stack}.test`, 'staff') };
-    keepAccessRules(copy, [removed as Service]);
-  }
-  const kept = keptIn(copy);
+  const kept = keptIn(removeMany(state(), MAX_STACKS_WITH_KEPT_LABELS + 1));
   expect(kept).toHaveLength(MAX_STACKS_WITH_KEPT_LABELS + 1);
   expect(['shop', 'pr-0', 'pr-1'].map((name) => kept.includes(name))).toEqual([true, false, true]);
 });

@@ -56,10 +56,21 @@ export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
   most: 200,
 };
 
-/** Pipelines may create and remove any number of stacks, and all objects share one row (rule W1). */
+/**
+ * Pipelines may create and remove any number of stacks, and all objects share one row (rule W1). Stacks that
+ * still have data come on top.
+ */
 export const MAX_STACKS_WITH_KEPT_LABELS = 200;
 
-export type KeptRule = { route: string; service: string; rule: string; isOfLabel?: boolean | undefined };
+export type KeptRule = {
+  route: string;
+  /** empty once that service has been public at another name */
+  service: string;
+  rule: string;
+  isOfLabel?: boolean | undefined;
+  /** its stack had an expiry */
+  isOfPreview?: boolean | undefined;
+};
 
 /**
  * The access rules of the removed services of one stack, by route (rule E22). It has the name of the stack,
@@ -68,7 +79,13 @@ export type KeptRule = { route: string; service: string; rule: string; isOfLabel
 export const keptRulesType: ObjectType<KeptRule[]> = {
   type: 'kept-rules',
   shape: list(
-    object({ route: text(4_096), service: text(), rule: text(100_000), isOfLabel: optional(flag) }),
+    object({
+      route: text(4_096),
+      service: text(),
+      rule: text(100_000),
+      isOfLabel: optional(flag),
+      isOfPreview: optional(flag),
+    }),
   ),
   names: PLAIN_NAME_RULE,
   equalNames: 'newer',

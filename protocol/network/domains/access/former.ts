@@ -1,6 +1,6 @@
 /**
- * Remembers the access rule of a removed service for the next service of its stack on that name, until that
- * name is public (rule E22).
+ * Remembers the access rule of a removed service for its return, and for the next service of its stack on
+ * that name, until they are public (rule E22).
  */
 
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -34,6 +34,9 @@ import { isAbsent } from '../../../model/services/deferred.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { declaredRoutes, routesFromCompose, routesOf } from '../../../model/services/routes.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
+import { volumeExists } from '../../../model/volumes/home.ts';
+import { knownVolumeNames } from '../../../model/volumes/known.ts';
+import { removedFolders } from '../../../model/volumes/removed-folders.ts';
 import { hasDomainRule } from './names.ts';
 
 const ownerOf = (spec: ServiceSpec): string => spec.Labels?.[STACK_LABEL] ?? spec.Name;
@@ -58,35 +61,44 @@ const presentSpecsOf = (state: State, owner: string, removed: readonly Service[]
 export const routesProtectedByCommand = ({ spec }: { spec: ServiceSpec }): DomainRoute[] =>
   !isPublic(spec) && domainAccessLabelOf(spec) === undefined ? routesFromCompose(spec) : [];
 
-/**
- * The routes of `shoal domain add` count too, since a restore brings them back. The label of a stack that
- * expires ends with it.
- */
+/** The routes of `shoal domain add` count too, since a restore brings them back. */
 function rulesToKeep(state: State, spec: ServiceSpec): KeptRule[] {
   const rule = accessRuleText(spec);
   const isOfLabel = domainAccessLabelOf(spec) !== undefined;
   if (rule === undefined) return [];
-  if (isOfLabel && loadObject(state, stackVolumesAndExpiryType, ownerOf(spec))?.expiry) return [];
+  const isOfPreview = !!loadObject(state, stackVolumesAndExpiryType, ownerOf(spec))?.expiry;
+  const origin = isOfLabel && { isOfLabel, ...(isOfPreview && { isOfPreview }) };
   return declaredRoutes(spec)
     .filter(({ name }) => !hasDomainRule(state, name, accessRuleOf(spec)?.rule))
-    .map((route) => ({ route: routeKey(route), service: spec.Name, rule, ...(isOfLabel && { isOfLabel }) }));
+    .map((route) => ({ route: routeKey(route), service: spec.Name, rule, ...origin }));
 }
 
 /** Stores these rules, except those of the routes that `present` serves to everybody. */
 function storeRules(state: State, owner: string, rules: KeptRule[], present: ServiceSpec[]): Failure | null {
   const open = present.filter(isPublic);
-  const left = rules.filter((kept) => !isMeantForAny(kept, open));
+  const opened = open.filter((spec) => declaredRoutes(spec).length > 0).map(({ Name }) => Name);
+  const left = rules
+    .filter((kept) => !isMeantForAny(kept, open))
+    .map((kept) => (opened.includes(kept.service) ? { ...kept, service: '' } : kept));
   if (left.length > 0) return saveObject(state, keptRulesType, owner, left);
   deleteObject(state, keptRulesType, owner);
   return null;
 }
 
+/** Previews go first, and a stack stays for as long as it has data. */
 function forgetOldestLabels(state: State): void {
-  const newestFirst = loadObjects(state, keptRulesType)
+  const rankOf = (rules: KeptRule[] | null) => Number(rules?.every(({ isOfPreview }) => isOfPreview));
+  const surplus = loadObjects(state, keptRulesType)
     .filter(({ value }) => value?.every(({ isOfLabel }) => isOfLabel))
-    .sort((a, b) => b.stamp - a.stamp);
-  for (const { name } of newestFirst.slice(MAX_STACKS_WITH_KEPT_LABELS))
-    deleteObject(state, keptRulesType, name);
+    .sort((a, b) => rankOf(a.value) - rankOf(b.value) || b.stamp - a.stamp)
+    .slice(MAX_STACKS_WITH_KEPT_LABELS);
+  if (surplus.length === 0) return;
+  const volumes = knownVolumeNames(state).filter((volume) => volumeExists(state, volume));
+  const folders = removedFolders(state).filter(({ path }) => volumes.includes(path));
+  const hasData = (owner: string): boolean =>
+    volumes.some((volume) => volume.startsWith(`${owner}_`)) ||
+    folders.some(({ stack, service }) => (stack ?? service) === owner);
+  for (const { name } of surplus) if (!hasData(name)) deleteObject(state, keptRulesType, name);
 }
 
 /** Replaces what was kept for the routes of these services. */
@@ -122,13 +134,20 @@ export function restoreKeptRules(state: State, owner: string, value: unknown): F
 
 const routeKeysOf = (specs: readonly ServiceSpec[]): string[] => specs.flatMap(routesOf).map(routeKey);
 
-/** Lists the kept rules for the routes that come back to their stack. */
+/**
+ * Lists the kept rules for the routes that come back to their stack. If there are none, a service that comes
+ * back at other names has its last rule.
+ */
 export function keptRulesOfRoutes(state: State, spec: ServiceSpec): KeptRule[] {
   const all = loadObject(state, keptRulesType, ownerOf(spec));
   if (!all) return [];
-  const served = routeKeysOf(presentSpecsOf(state, ownerOf(spec)));
+  const present = presentSpecsOf(state, ownerOf(spec));
+  const served = routeKeysOf(present);
   const added = declaredRoutes(spec).filter((route) => !served.includes(routeKey(route)));
-  return all.filter((kept) => added.some((route) => isMeant(kept, spec, route)));
+  const ofRoutes = all.filter((kept) => added.some((route) => isMeant(kept, spec, route)));
+  const hasRoutes = routeKeysOf(present.filter(({ Name }) => Name === spec.Name)).length > 0;
+  if (ofRoutes.length > 0 || added.length === 0 || hasRoutes) return ofRoutes;
+  return all.filter(({ service }) => service === spec.Name).slice(-1);
 }
 
 /** Finds the kept rule for a route that comes back to its stack, unless the file says who may visit it. */
