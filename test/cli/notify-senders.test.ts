@@ -181,7 +181,7 @@ describe('mail', async () => {
     expect(server.logins).toEqual([]);
   });
 
-  it('crosses the network in plain text only with ?tls=off, or for a target of 0.8', async () => {
+  it('crosses the network in plain text only with ?tls=off, and a target of 0.8 only hears that there is news', async () => {
     const url = `smtp://${server.place}`;
     const added = (url: string) =>
       deliverAlert(parseAlertTarget({ url, to: ['ops@example.test'] }) as AlertTarget, messageOf(LOSS));
@@ -192,7 +192,12 @@ describe('mail', async () => {
     server.got.length = 0;
     expect(await added(url)).toMatchObject({ error: expect.stringContaining('add ?tls=off') });
     expect(server.got).toEqual([]);
-    expect([await added(`${url}?tls=off`), await mail(url)]).toEqual([{ ok: true }, { ok: true }]);
+    expect(await added(`${url}?tls=off`)).toEqual({ ok: true });
+    expect(server.got.pop()?.body).toContain('h2');
+    expect(await mail(url)).toEqual({ ok: true, warning: expect.stringContaining('STARTTLS') });
+    const [{ head, body }] = server.got as [(typeof server.got)[0]];
+    expect(body).toContain('shoal alerts');
+    expect(`${/^Subject: .*/m.exec(head)} ${body}`).not.toMatch(/h1|h2/);
   });
 
   it('greets with the domain of its sender, and tells the code of a refusal', async () => {

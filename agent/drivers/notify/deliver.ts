@@ -8,7 +8,7 @@ const TIMEOUT_MS = 10_000;
 /** A mail server may check a mail before it confirms it. */
 const MAIL_MS = 90_000;
 
-/** `warning`: only some recipients got the message. No text contains any part of the address. */
+/** `warning`: some recipients or the details were left out. No text contains any part of the address. */
 export type AlertDeliveryResult =
   { ok: true; warning?: string } | { ok: false; error: string; retryAfterMs?: number };
 

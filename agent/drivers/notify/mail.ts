@@ -8,18 +8,46 @@ import type { AlertMessage, AlertTarget } from '../../../protocol/base/contract/
 import { settledWithin, withTimeout } from '../../base/waiting.ts';
 import { ALERT_DIAL_OPTIONS } from './connect.ts';
 import { AlertRefused } from './fault.ts';
+import { isTargetWithoutTlsChoice } from './target.ts';
 import { alertTitle, longAlertBody } from './text.ts';
 
 const CONNECT_MS = 10_000;
 const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: cloud providers often block ports 25 and 465, so try smtp:// with port 587`;
 
+const NO_TLS =
+  'its server does not offer working STARTTLS: use smtps://, or add ?tls=off to send in plain text';
+
+class TlsRefused extends AlertRefused {}
+
+type Content = { subject: string; text: string; id: string };
+
+const NOTICE = {
+  subject: 'There is an alert',
+  text: `Run \`shoal alerts\` to see it. This target gets no details, because ${NO_TLS}`,
+};
+
 /**
  * Returns a warning if the server has refused some recipients. Another try would repeat the mail for the
- * others.
+ * others. A target of 0.8 may have worked without STARTTLS, so it gets a notice instead of falling silent.
  */
 export async function sendAlertMail(
-  { url: address, to = [], from = '', requiresTls = false }: AlertTarget,
+  target: AlertTarget,
   message: AlertMessage,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const id = createHash('sha256').update(`${message.id} ${message.at}`).digest('hex').slice(0, 32);
+  try {
+    return await sendMail(target, { id, subject: alertTitle(message), text: longAlertBody(message) }, signal);
+  } catch (error) {
+    if (!(error instanceof TlsRefused && isTargetWithoutTlsChoice(target))) throw error;
+    await sendMail({ ...target, url: `${target.url}?tls=off` }, { ...NOTICE, id }, signal);
+    return `it only gets notices without details, because ${NO_TLS}`;
+  }
+}
+
+async function sendMail(
+  { url: address, to = [], from = '' }: AlertTarget,
+  content: Content,
   signal: AbortSignal,
 ): Promise<string | null> {
   const url = new URL(address);
@@ -40,7 +68,7 @@ export async function sendAlertMail(
     const connected = once(connection, secure ? 'secureConnect' : 'connect', { signal });
     if (!(await settledWithin(connected, CONNECT_MS))) throw new AlertRefused(NO_CONNECTION);
     await connected;
-    const isPrivate = !!auth || (requiresTls && !isOnThisMachine(connection));
+    const isPrivate = !!auth || !isOnThisMachine(connection);
     const security = { secure, secured: secure, ignoreTLS, requireTLS: isPrivate && !ignoreTLS };
     // Relays refuse the default greeting of a host whose name has no dot.
     const name = from.split('@').at(-1);
@@ -52,7 +80,7 @@ export async function sendAlertMail(
       ...security,
       ...(auth && { auth }),
     })
-      .sendMail(mailOf(message, from, to))
+      .sendMail(mailOf(content, from, to))
       .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
     const { rejected = [] } = await withTimeout(sent, signal);
     return rejected.length > 0 ? `its server rejected ${rejected.length} of ${to.length} recipients` : null;
@@ -64,12 +92,12 @@ export async function sendAlertMail(
 const isOnThisMachine = ({ remoteAddress = '', localAddress }: Socket): boolean =>
   remoteAddress === localAddress || remoteAddress.startsWith('127.');
 
-const mailOf = (message: AlertMessage, from: string, to: string[]) => ({
+const mailOf = ({ subject, text, id }: Content, from: string, to: string[]) => ({
   from: { name: 'shoal', address: from },
   to: to.map((address) => ({ name: '', address })),
-  subject: `[shoal] ${alertTitle(message)}`,
-  text: longAlertBody(message),
-  messageId: `<${createHash('sha256').update(`${message.id} ${message.at}`).digest('hex').slice(0, 32)}@${from.split('@').at(-1)}>`,
+  subject: `[shoal] ${subject}`,
+  text,
+  messageId: `<${id}@${from.split('@').at(-1)}>`,
   headers: { 'Auto-Submitted': 'auto-generated' },
 });
 
@@ -77,7 +105,7 @@ const REFUSED: Record<string, string> = {
   EAUTH: 'its server rejected the user name or password',
   EENVELOPE: 'its server rejected the sender or all recipients',
   EMESSAGE: 'its server rejected the mail',
-  ETLS: 'its server does not offer working STARTTLS: use smtps://, or add ?tls=off to send in plain text',
+  ETLS: NO_TLS,
 };
 
 /** nodemailer replaces the code of a socket's error, so only the text tells of a certificate. */
@@ -90,7 +118,7 @@ function refusalOf(error: unknown): AlertRefused | null {
   const hasCode = Number.isInteger(responseCode);
   const words = REFUSED[code] ?? (hasCode ? 'its server refused the connection' : undefined);
   if (!words) return null;
-  return new AlertRefused(
+  return new (code === 'ETLS' ? TlsRefused : AlertRefused)(
     hasCode ? `${words} (SMTP ${responseCode})` : words,
     0,
     code === 'EMESSAGE' && responseCode >= 500,

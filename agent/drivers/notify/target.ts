@@ -19,6 +19,10 @@ const isMail = ({ protocol }: URL): boolean => protocol === 'smtp:' || protocol 
 const saysNothingOfTls = ({ protocol, username, search }: URL): boolean =>
   protocol === 'smtp:' && !username && !search;
 
+/** True for a target of 0.8, whose server may never have offered STARTTLS. */
+export const isTargetWithoutTlsChoice = ({ url, requiresTls }: AlertTarget): boolean =>
+  !requiresTls && saysNothingOfTls(new URL(url));
+
 function kindOf(url: URL, { everyMs }: Given): AlertTargetKind {
   if (isMail(url)) return 'mail';
   const known = KINDS.find(([place]) => place.test(`${url.hostname}/`))?.[1];
@@ -74,10 +78,8 @@ function mailFault(url: URL, { to = [], from }: Given): string | null {
 }
 
 /** Returns warnings about a target: a loopback address, or no encryption. */
-export function alertTargetWarnings({ url: address, requiresTls }: AlertTarget): string[] {
+export function alertTargetWarnings({ url: address }: AlertTarget): string[] {
   const url = new URL(address);
-  if (saysNothingOfTls(url) && !requiresTls)
-    return ['this target of 0.8 falls back to plain text: to require STARTTLS, remove it and add it again'];
   const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
   const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');
   if (isLocal)

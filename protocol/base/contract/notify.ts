@@ -15,7 +15,7 @@ export interface AlertTarget {
   to?: string[] | undefined;
   /** sender of mail */
   from?: string | undefined;
-  /** mail to another machine needs STARTTLS even without a login; a target of 0.8 lacks this */
+  /** a server without STARTTLS gets no mail, not even a notice without details; a target of 0.8 lacks this */
   requiresTls?: boolean | undefined;
   /** time between two calls of a watcher */
   everyMs?: number | undefined;
