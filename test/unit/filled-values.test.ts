@@ -1,7 +1,12 @@
 /** A variable's value is hidden wherever Compose has filled it in (rule C95). */
 
 import { expect, it } from 'vitest';
-import { maskCommandOutput, maskOfClaim, maskStartError } from '../../agent/drivers/engine/masking.ts';
+import {
+  maskCommandOutput,
+  maskOfClaim,
+  maskStartError,
+  storedLineMask,
+} from '../../agent/drivers/engine/masking.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { textsOfSettings } from '../../protocol/base/formats/filled.ts';
 import { CLONE_OF_LABEL } from '../../protocol/base/formats/labels.ts';
@@ -28,16 +33,18 @@ function shop() {
   }
   const read = (web: object, env: Record<string, string> = { WORD }, top = {}, beside = {}) =>
     load(JSON.stringify({ services: { web: { image: 'web:1', ...web } }, ...top }), { env, beside });
-  function deploy(...file: Parameters<typeof read>) {
-    const { services, project, files } = read(...file);
+  function sendFile({ services, project, files }: ReturnType<typeof read>, tellsVariables: boolean) {
     const given = files.map(({ kind, name, content = '' }) => {
       return { kind, name, bytes: new Uint8Array(Buffer.from(content, 'base64')), isFolder: false };
     });
-    return send(services, { project, files: given });
+    return send(services, { ...(tellsVariables && { project }), files: given });
   }
+  const deploy = (...file: Parameters<typeof read>) => sendFile(read(...file), true);
+  /** Like a restore, Docker's client or the command of 0.8. */
+  const deployFilled = (...file: Parameters<typeof read>) => sendFile(read(...file), false);
   const shown = (line: string) => maskOfClaim(state, running(host.engine)[0]!.claim)!(line);
   const row = () => latestEntry(state.table, 'service', service().id, FILLED_PLACES_GROUP);
-  return { state, service, read, send, deploy, shown, row };
+  return { state, service, read, send, deploy, deployFilled, shown, row };
 }
 
 it.each([
@@ -130,4 +137,43 @@ it.each([
   expect(maskStartError(state, claim, `exec "login ${WORD}" in /srv/shop/data`)).toBe(
     'exec "login $WORD" in /srv/shop/data',
   );
+});
+
+const CONFIG = { configs: { login: { content: 'requirepass $WORD\nloglevel notice' } } };
+
+it.each([
+  ['a script', SCRIPT, {}, '[command]'],
+  ['an argument', { command: 'login $WORD' }, {}, '[command]'],
+  ['a flag', { command: 'mysql -p$WORD' }, {}, '[command]'],
+  ['a health check', { healthcheck: { test: 'curl localhost/$WORD/up' } }, {}, '[command]'],
+  ['another variable', { environment: { LOGIN: 'admin/$WORD' } }, {}, '$LOGIN'],
+  ['a config', { configs: ['login'] }, CONFIG, '[config st_login]'],
+])('hides a value in %s that came without its place', (_, web, top, name) => {
+  const { state, deployFilled, shown } = shop();
+  const { claim } = deployFilled(web, { WORD }, top);
+  for (const mask of [shown, storedLineMask(state, claim)!])
+    expect(mask(`"${WORD}" is wrong`)).toBe(`"${name}" is wrong`);
+});
+
+it('hides such a value in the output of a command, and in a program that cannot start', () => {
+  const { state, deployFilled } = shop();
+  const { name, claim } = deployFilled({ command: ['login $WORD', '/srv/shop/data'] });
+  expect(maskCommandOutput(state, name, ['dump second-word'], '"second-word"')).toBe('"[command]"');
+  expect(maskStartError(state, claim, `"login ${WORD}" in /srv/shop/data`)).toBe(
+    '"[command]" in /srv/shop/data',
+  );
+});
+
+it('shows the other words of a release once a deploy has told its places, also with another image', () => {
+  const { read, send, deploy, deployFilled, shown } = shop();
+  const web = { command: ['gunicorn', 'shop:application', '$WORD'], configs: ['login'] };
+  const line = 'gunicorn: "loglevel" of "application"';
+  deployFilled(web, { WORD }, CONFIG);
+  expect(shown(line)).toBe('gunicorn: "[config st_login]" of "[command]"');
+  deploy(web, { WORD }, CONFIG);
+  expect(shown(line)).toBe(line);
+  deployFilled({ ...web, image: 'web:2' }, { WORD }, CONFIG);
+  expect(shown(line)).toBe(line);
+  send(read(SCRIPT, { WORD: 'second-word' }).services);
+  expect(shown('"second-word"')).toBe('"[command]"');
 });

@@ -10,9 +10,11 @@ import type { Service } from '../../../protocol/model/services/read.ts';
 import { serviceVersions } from '../../../protocol/model/services/releases/numbers.ts';
 import {
   commandValues,
+  commandWords,
   fileValues,
   filledValues,
   type NamedValue,
+  opaqueValues,
   optionValues,
   settingValues,
   variableValues,
@@ -58,14 +60,36 @@ function* placesOf(text: string, part: string): Generator<{ from: number; to: nu
   }
 }
 
+function* piecesOf(text: string): Generator<string> {
+  for (let to = MIN_HIDDEN_CHARACTERS; to <= text.length; to++)
+    yield text.slice(to - MIN_HIDDEN_CHARACTERS, to);
+}
+
+/** Finds the runs of a text that an opaque value has too. */
+function sharedPlacesOf(text: string, { name, value }: NamedValue) {
+  const pieces = [...piecesOf(text)];
+  const wanted = new Set(pieces);
+  const shared = new Set(piecesOf(value).filter((piece) => wanted.has(piece)));
+  const places: { from: number; to: number; name: string }[] = [];
+  for (const [from, piece] of pieces.entries()) {
+    if (!shared.has(piece)) continue;
+    const last = places.at(-1);
+    if (last && last.to >= from) last.to = from + piece.length;
+    else places.push({ from, to: from + piece.length, name });
+  }
+  return places;
+}
+
 export type Mask = (text: string) => string;
 
 /** Shorten a text only after masking it, since a value that was cut is not found. */
 export function createMask(values: readonly NamedValue[]): Mask {
-  const parts = values.flatMap((one) => partsOf(one).map((part) => ({ part, name: one.name })));
+  const { opaque = [], whole = [] } = Object.groupBy(values, (one) => (one.isOpaque ? 'opaque' : 'whole'));
+  const parts = whole.flatMap((one) => partsOf(one).map((part) => ({ part, name: one.name })));
   return (text) => {
     const places = parts
       .flatMap(({ part, name }) => [...placesOf(text, part)].map((place) => ({ ...place, name })))
+      .concat(opaque.flatMap((one) => sharedPlacesOf(text, one)))
       .sort((a, b) => a.from - b.from || b.to - a.to);
     let masked = '';
     let end = 0;
@@ -102,7 +126,9 @@ function valuesOfClaim(state: State, claim: ClaimId, commands: readonly string[]
   const filled = filledValues(state, service, [...textsOfSettings(task), ...textsOf(configs), ...commands]);
   const variables = [...variableValues(task), ...filled].flatMap((one) => [one, ...innerValues(one)]);
   const hidden = [...secrets, ...variables, ...commandValues(task), ...commands.flatMap(optionValues)];
-  return { task, configs, hidden };
+  const others = [...variableValues(task), ...configs.filter(({ isOfCompose }) => isOfCompose)];
+  const opaque = opaqueValues(state, release, [...commandWords(task), ...commands], others);
+  return { task, configs, hidden: [...hidden, ...opaque] };
 }
 
 /**
@@ -145,5 +171,6 @@ export function maskStartError(state: State, claim: ClaimId, error: string): str
   const isOption = (path: readonly string[]): boolean => path.includes('Options') && path.at(-1) !== 'device';
   const options = settingValues(task, isOption);
   const filled = filledValues(state, service, [program, ...textsOf(options)]);
-  return createMask([...filled, ...optionValues(program), ...options])(error);
+  const opaque = opaqueValues(state, release, [program]);
+  return createMask([...filled, ...optionValues(program), ...options, ...opaque])(error);
 }

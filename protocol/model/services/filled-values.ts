@@ -5,6 +5,7 @@
  */
 
 import type { FilledPlace } from '../../base/contract/partial-deploy.ts';
+import type { TaskTemplate } from '../../base/contract/spec.ts';
 import { type FilledValue, textHashOf } from '../../base/formats/filled.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -23,11 +24,30 @@ const shape = list(object({ name: text(), textHash: text(20), from: integer(), t
 const storedPlaces = ({ table }: State, id: string): FilledPlace[] =>
   readDeployFact(table, id, FILLED_PLACES_GROUP, shape) ?? [];
 
-/** Finds the values that deploys of the service, or of a clone's original, have filled into these texts. */
-export function filledValuesIn(state: State, service: Service, texts: readonly string[]): FilledValue[] {
+function knownPlaces(state: State, service: Service): FilledPlace[] {
   const original = clonedFrom(service.spec);
   const originals = original ? [...state.services.values()].filter(({ stack }) => stack === original) : [];
-  const places = [service, ...originals].flatMap(({ id }) => storedPlaces(state, id));
+  return [service, ...originals].flatMap(({ id }) => storedPlaces(state, id));
+}
+
+/** An empty place says that a deploy has told all places in what this container can read. */
+function completionOf({ ContainerSpec }: TaskTemplate): FilledPlace[] {
+  const { Command, Args, Healthcheck, Env } = ContainerSpec;
+  const lists = [Command, Args, Healthcheck?.Test, Env, ContainerSpec['Configs']];
+  const texts = lists.flatMap((one) => one ?? []).map((one) => Object(one).ConfigID ?? one);
+  return texts.length > 0 ? [{ name: '', textHash: textHashOf(JSON.stringify(texts)), from: 0, to: 0 }] : [];
+}
+
+/** True if a release of a stack came with its variables filled in, as from Docker's client or a backup. */
+export function lacksFilledPlaces(state: State, service: Service, task: TaskTemplate): boolean {
+  if (service.stack === null) return false;
+  const places = knownPlaces(state, service);
+  return completionOf(task).some((mark) => !places.some((place) => sameValue(place, mark)));
+}
+
+/** Finds the values that deploys of the service, or of a clone's original, have filled into these texts. */
+export function filledValuesIn(state: State, service: Service, texts: readonly string[]): FilledValue[] {
+  const places = knownPlaces(state, service).filter(({ to }) => to > 0);
   if (places.length === 0) return [];
   const byHash = new Map(texts.map((whole) => [textHashOf(whole), whole]));
   return places.flatMap(({ name, textHash, from, to }) => {
@@ -36,8 +56,15 @@ export function filledValuesIn(state: State, service: Service, texts: readonly s
   });
 }
 
-export function storeFilledPlaces(state: State, id: string, given: readonly FilledPlace[]): void {
+export function storeFilledPlaces(
+  state: State,
+  id: string,
+  task: TaskTemplate,
+  filled: readonly FilledPlace[],
+): void {
   const stored = storedPlaces(state, id);
+  // A full row loses its end, and then no longer claims to have all places.
+  const given = [...filled, ...completionOf(task)];
   const earlier = stored.filter((place) => !given.some((one) => sameValue(one, place)));
   const value = [...given, ...earlier.slice(0, MAX_EARLIER_PLACES)];
   const body = { writes: Number.MAX_SAFE_INTEGER, value };
