@@ -13,7 +13,7 @@ import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { specImage } from '../../../protocol/model/services/image.ts';
 import { isOneOff, type Service } from '../../../protocol/model/services/read.ts';
 import {
-  databasesSharedWithOneOff,
+  databasesSharedWith,
   startsDatabase,
   writesDatabase,
 } from '../../../protocol/views/queries/second-server.ts';
@@ -56,7 +56,7 @@ export async function checkedAsServer(
   const isServerOf = async (spec: ServiceSpec, server?: Service): Promise<boolean> =>
     startsDatabase(oneOff, spec, []) ||
     startsDatabase(oneOff, spec, await imageCommandsOf(member, spec, server));
-  const shared = member.loop.read((state) => databasesSharedWithOneOff(state, oneOff));
+  const shared = member.loop.read((state) => databasesSharedWith(state, oneOff));
   const isDeployed = shared.some(({ server }) => server.name === original.Name);
   const idle = !isDeployed && (await isServerOf(original)) ? [original.Name] : [];
   for (const { server, volume } of shared) {

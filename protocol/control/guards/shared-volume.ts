@@ -3,8 +3,8 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import { concurrencyOf, replicasOf } from '../../model/services/parts.ts';
-import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { borrowedMountsOf, ownMountsOf, type WrittenMount } from '../../model/volumes/borrowed.ts';
+import { isDatabaseMount } from '../../model/volumes/database.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { decideSharing, needsSeveralHosts, wouldShareDatabase } from '../../model/volumes/sharing.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
@@ -49,7 +49,7 @@ export const sharedDatabaseGuard: ChangeGuard = (state, change) => {
     const folders = ownMountsOf(state, spec).filter(({ source }) => isBindPath(source));
     return [...folders, ...borrowedMountsOf(state, spec, specs)]
       .filter((mount) => isChanged(spec) || isChanged(mount.owner))
-      .filter((mount) => isDatabasePath(mount.path) && isOneForAll(spec, mount))
+      .filter((mount) => isDatabaseMount(mount.owner, mount.path) && isOneForAll(spec, mount))
       .map(({ owner, path, source }) => {
         const where = owner === spec ? source : `${path} of ${owner.Name}`;
         return `its replicas would all write the database in ${where}, which damages it: run one replica, or write \`x-shoal: {allow_other_writers: true}\` if they are not database servers`;

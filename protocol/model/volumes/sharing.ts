@@ -7,7 +7,7 @@ import { hasTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import { checkedMountsOf } from '../services/options/mounts.ts';
 import { isOneOff, replicasOf } from '../services/read.ts';
-import { isDatabasePath } from './anonymous.ts';
+import { isDatabaseMount } from './database.ts';
 import { writeSharedFlag } from './home.ts';
 import {
   isVolumeOfSource,
@@ -107,7 +107,7 @@ export const writesDatabaseIn = (spec: ServiceSpec, source: string): boolean =>
       mount.Type === 'volume' &&
       mount.Source === source &&
       !mount.ReadOnly &&
-      isDatabasePath(cleanPath(mount.Target)),
+      isDatabaseMount(spec, cleanPath(mount.Target)),
   );
 
 /** True if sharing the volume would let several replicas of this service write the files of one database. */

@@ -1,4 +1,4 @@
-/** Tells whether a one-off command would be a second server on the files of a running service (rule D16). */
+/** Tells whether a command or service would be a second server on the files of a running one (rule D16). */
 
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import type { OneOffOverrides } from '../../base/contract/run.ts';
@@ -10,14 +10,14 @@ import { sameValue } from '../../base/wire/same.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
 import { hasJobMode, isOneOff, replicasOf, type Service } from '../../model/services/read.ts';
-import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { borrowedMountsOf, dataNameOf, ownMountsOf } from '../../model/volumes/borrowed.ts';
+import { isDatabaseMount } from '../../model/volumes/database.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
 
 const databaseVolumesOf = (state: State, spec: ServiceSpec): string[] =>
   [...ownMountsOf(state, spec), ...borrowedMountsOf(state, spec)]
-    .filter(({ path }) => isDatabasePath(path))
+    .filter(({ owner, path }) => isDatabaseMount(owner, path))
     .map(dataNameOf);
 
 export const writesDatabase = (state: State, spec: ServiceSpec): boolean =>
@@ -26,7 +26,7 @@ export const writesDatabase = (state: State, spec: ServiceSpec): boolean =>
 const runsServer = ({ TaskTemplate }: ServiceSpec): boolean =>
   TaskTemplate.ContainerSpec.Labels?.[RUNS_SERVER_OF_LABEL] !== undefined;
 
-const isLasting = (spec: ServiceSpec): boolean =>
+export const isLasting = (spec: ServiceSpec): boolean =>
   !isOneOff({ spec }) && !hasJobMode(spec) && replicasOf(spec) > 0;
 
 /** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
@@ -35,10 +35,10 @@ const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolea
   imageRepository(specImage(oneOff)) === imageRepository(specImage(spec));
 
 /**
- * Lists the databases whose files the command would write with the same program. These include other commands
- * that run a server.
+ * Lists the databases whose files a command or new service would write with the same program. These include
+ * other commands that run a server.
  */
-export function databasesSharedWithOneOff(
+export function databasesSharedWith(
   state: State,
   oneOff: ServiceSpec,
 ): { server: Service; volume: string }[] {
