@@ -272,7 +272,10 @@ export function withUnsentSettings(state: State, held: Service, given: ServiceSp
   );
 }
 
-/** Call this after a deploy. A setting that a Docker client has added is that client's to remove. */
+/**
+ * Call this after a deploy. A setting that a Docker client has added is that client's to remove, except for
+ * `data`, which no stack file can repeat.
+ */
 export function storeUnsentSettings(
   state: State,
   id: string,
@@ -280,6 +283,8 @@ export function storeUnsentSettings(
   isByDocker: boolean,
 ): void {
   const before = held ? namesOfShoal(state, id, held.spec) : [];
-  const names = [...settingsOf(spec).keys()].filter((name) => !isByDocker || before.includes(name));
+  const names = [...settingsOf(spec).keys()].filter(
+    (name) => !isByDocker || before.includes(name) || name.startsWith(`${label.VOLUME_DATA_LABEL} `),
+  );
   if (!sameValue(names, namesOfShoal(state, id, spec))) writeGroup(state, id, UNSENT_SETTINGS_GROUP, names);
 }

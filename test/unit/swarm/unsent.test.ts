@@ -61,6 +61,25 @@ it.each([true, false])('keeps `data: %s` of an anonymous volume, with or without
   }
 });
 
+it('keeps the `data` that `docker service update` has added, until that command removes it', () => {
+  const { byDocker, services } = oneHost();
+  const posted = postedOf('meter');
+  const edited = (Mounts: object[]): ServiceSpec => {
+    const spec = withContainer(posted, { Mounts });
+    return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Runtime: 'container' } };
+  };
+  const hasMount = () => JSON.stringify(services()[0]?.spec).includes('/store');
+  byDocker(posted);
+  byDocker(
+    edited([{ Type: 'volume', Target: '/store', VolumeOptions: { Labels: { 'shoal.data': 'true' } } }]),
+  );
+  byDocker(posted);
+  expect(hasMount()).toBe(true);
+  byDocker(edited([]));
+  byDocker(posted);
+  expect(hasMount()).toBe(false);
+});
+
 it('a service that only Docker has deployed loses a label that has left its file', () => {
   const { byDocker, services } = oneHost();
   const plain = postedOf('meter');
