@@ -12,13 +12,17 @@ import { isGlobal } from '../../model/services/read.ts';
 import { volumeExists } from '../../model/volumes/home.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hostsMeetingConstraints } from '../../views/queries/platforms.ts';
-import { type ChangeGuard, faultsPerService } from './change.ts';
+import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
+
+export const addedFoldersOf = ({ held, spec }: ChangeStep): string[] =>
+  writtenSourcesOf(spec).filter(
+    (path) => isBindPath(path) && !hasTemplate(path) && !(held && bindsPath(held.spec, path)),
+  );
 
 export const missingFolderGuard: ChangeGuard = (state, change) =>
-  faultsPerService(change, ({ held, spec }) => {
-    const added = writtenSourcesOf(spec).filter(
-      (path) => isBindPath(path) && !hasTemplate(path) && !(held && bindsPath(held.spec, path)),
-    );
+  faultsPerService(change, (step) => {
+    const { spec } = step;
+    const added = addedFoldersOf(step);
     if (added.length === 0 || change.isRollback) return null;
     const able = hostsMeetingConstraints(state, spec).flatMap(({ host }) =>
       isDrained(state, host) ? [] : host,

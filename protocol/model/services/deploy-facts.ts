@@ -14,6 +14,7 @@ export const FILLED_PLACES_GROUP = 'Former.filled';
 export const WRITTEN_PATHS_GROUP = 'Former.paths';
 export const FILE_PORTS_GROUP = 'Former.file-ports';
 export const SKIPPED_DEPENDENCIES_GROUP = 'Former.skipped';
+export const NEEDED_FOLDERS_GROUP = 'Former.needed-folders';
 
 export const DEPLOY_FACT_GROUPS = [
   UNSENT_SETTINGS_GROUP,
@@ -23,6 +24,7 @@ export const DEPLOY_FACT_GROUPS = [
   WRITTEN_PATHS_GROUP,
   FILE_PORTS_GROUP,
   SKIPPED_DEPENDENCIES_GROUP,
+  NEEDED_FOLDERS_GROUP,
 ];
 
 export function readDeployFact<T>(

@@ -1,10 +1,10 @@
 /** Swarm starts no task on a missing folder, so Docker's clients get no empty one in its place (rule D6). */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { ofKind } from '../findings.ts';
 import { deploying, usersMesh } from '../users.ts';
-import { mounting } from './system-folders.ts';
+import { hostsOf, mounting } from './system-folders.ts';
 
 const PATH = '/srv/uploads';
 const web = (settings = {}, mount = PATH) => mounting('web', [mount], settings);
@@ -19,7 +19,12 @@ function twoHosts() {
     const folders = mesh.hosts.flatMap(({ id: host }, at) =>
       answers[at] === 'silent'
         ? []
-        : { host, mounts: [], stale: [], missing: answers[at] === 'lacks' ? [PATH] : [] },
+        : {
+            host,
+            mounts: answers[at] === 'has' ? [{ path: PATH, point: '/', type: 'ext4', isFile: false }] : [],
+            stale: [],
+            missing: answers[at] === 'lacks' ? [PATH] : [],
+          },
     );
     return tell(deploying(null, [spec], { volumes: { found: {}, silent: [], folders }, ...more }));
   }
@@ -62,4 +67,39 @@ it('a compose file creates the folder, and a Docker client may then update the s
   const { id, version } = held('web')!;
   const updated = { ...web({ image: 'web:2' }), Mode: global.Mode };
   expect(send(updated, ['has', 'lacks'], { edit: { id, version, isRollback: false } })).toBe('');
+});
+
+describe('a host that lacks the folder, and gets a task of a global service later,', () => {
+  function late(answer: Answer, more?: object) {
+    const two = twoHosts();
+    const { id: host, engine } = two.mesh.hosts[1]!;
+    engine.lacks.add(`path:${PATH}`);
+    two.tell({ command: 'setAvailability', host, availability: 'drain' });
+    expect(two.send(global, [answer, 'silent'], more)).toBe('');
+    two.tell({ command: 'setAvailability', host, availability: 'active' });
+    function runners(): string[] {
+      runFor(two.mesh, 70_000);
+      return hostsOf(two.mesh, 'web');
+    }
+    return { ...two, engine, runners };
+  }
+
+  it('waits for the folder, also after an update', () => {
+    const { send, held, engine, runners } = late('has');
+    expect(runners()).toEqual(['h1']);
+    const { id, version } = held('web')!;
+    const updated = { ...web({ image: 'web:2' }), Mode: global.Mode };
+    expect(send(updated, ['has', 'lacks'], { edit: { id, version, isRollback: false } })).toBe('');
+    expect(runners()).toEqual(['h1']);
+    engine.lacks.clear();
+    expect(runners()).toEqual(['h1', 'h2']);
+  });
+
+  it('creates it for a compose file', () => {
+    expect(late('has', {}).runners()).toEqual(['h1', 'h2']);
+  });
+
+  it('creates it if the agents cannot see the folders of their hosts', () => {
+    expect(late('cannot tell').runners()).toEqual(['h1', 'h2']);
+  });
 });
