@@ -107,6 +107,7 @@ const WHOLE_RUN = {
   follow: true,
   untilEnd: true,
   latest: true,
+  masked: true,
   previous: false,
 };
 

@@ -4,9 +4,10 @@ import { specifiedSlots } from '../../../protocol/auction/slots/slots.ts';
 import { taskName } from '../../../protocol/auction/slots/task-name.ts';
 import type { TaskState } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import type { ClaimId } from '../../../protocol/base/engine.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { slotOf } from '../../../protocol/base/slot.ts';
+import { claimId, slotOf } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { taskIdOfContainer } from '../../../protocol/base/task-id.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
@@ -21,6 +22,7 @@ export interface TaskContainer {
   task: string;
   taskId: string;
   serviceId: string;
+  claim: ClaimId;
   state: TaskState;
   host: string;
   hostId: HostId;
@@ -39,7 +41,8 @@ export function serviceContainers(state: State, service: Service): TaskContainer
   return serviceTasks(state, service).flatMap((task) => {
     const { name, host, hostId, slot, containerId, since } = task;
     const claims = entriesOf(state.table, 'claim', slotOf(service.id, slot));
-    const container = claims.find(({ body }) => body.containerId === containerId)?.body.container;
+    const claim = claims.find(({ body }) => body.containerId === containerId);
+    const container = claim?.body.container;
     if (!host || !hostId || !containerId || !container) return [];
     const sinceMs = since === null ? 0 : Date.parse(since);
     const taskId = taskIdOfContainer(slotOf(service.id, slot), container);
@@ -48,6 +51,7 @@ export function serviceContainers(state: State, service: Service): TaskContainer
         task: name,
         taskId,
         serviceId: service.id,
+        claim: claimId(claim.row.id, claim.row.group),
         state: task.state,
         host,
         hostId,

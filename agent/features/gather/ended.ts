@@ -2,7 +2,7 @@
 
 import { taskName } from '../../../protocol/auction/slots/task-name.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { slotService } from '../../../protocol/base/slot.ts';
+import { claimId, slotService } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { taskIdOfContainer } from '../../../protocol/base/task-id.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
@@ -113,6 +113,7 @@ const sourceOf = (
   task: taskName(state, slot),
   taskId: taskIdOfContainer(slot, container),
   serviceId: slotService(slot),
+  claim: claimId(slot, generation),
   state: isStopping ? 'stopping' : 'finished',
   host: hostName(state, hostId),
   hostId,

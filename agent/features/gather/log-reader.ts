@@ -11,6 +11,8 @@ import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { LogReadFailed, remoteLogs } from '../../between/calls/logs.ts';
 import { isHostExpectedUp, openCallTo } from '../../between/calls/reach.ts';
 import type { Engine, EngineLogLine as EngineLine } from '../../drivers/engine/engine.ts';
+import { plainText } from '../../drivers/engine/last-words.ts';
+import { maskOfClaim } from '../../drivers/engine/masking.ts';
 import type { TaskContainer } from './containers.ts';
 import { joinLogPieces } from './whole-lines.ts';
 
@@ -34,6 +36,8 @@ export interface LogQuery {
   previous: boolean;
   /** read only containers of the latest release */
   latest?: boolean;
+  /** lines get the names of variables and secrets in place of their values (rule C95) */
+  masked?: boolean;
   /** read only the containers of this run of a scheduled job, named by its time */
   run?: string | undefined;
   tail: number | undefined;
@@ -135,6 +139,8 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
     tail: number | undefined,
   ): AsyncGenerator<LogLine> {
     const { at: resumedAt, ofStamp } = progress;
+    const mask = query.masked ? member.loop.read((state) => maskOfClaim(state, source.claim)) : undefined;
+    if (mask === null) throw new LogReadFailed('this host lacks the values that it would have to hide');
     let skip = ofStamp;
     for await (const { at, ...line } of joinLogPieces(linesOf(source, rangeOf(source, progress, tail)))) {
       if (source.run && isAfterRun(source.run, Date.parse(at))) return;
@@ -144,7 +150,8 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
         continue;
       }
       note(progress, at);
-      yield { ...originOf(source), ...line, at: at === '' ? null : at };
+      const shown = mask ? { ...line, line: mask(plainText(line.line)) } : line;
+      yield { ...originOf(source), ...shown, at: at === '' ? null : at };
     }
   }
 

@@ -27,7 +27,7 @@ export const fetchServicesAndTasks = async (context: Context): Promise<Answers> 
 export const ageOf = (time: string): number => Date.now() - Date.parse(time);
 
 const printOutput = async (context: Context, service: string, abandon: AbortSignal, display: WaitDisplay) => {
-  const query = { follow: true, untilEnd: true, latest: true };
+  const query = { follow: true, untilEnd: true, latest: true, masked: true };
   for await (const { task, stream, line } of context.logs({ params: { service }, query, abandon }))
     display.print(sanitizeLine(stream === 'shoal' ? `note: ${task}: ${line}` : `${task} | ${line}`));
 };

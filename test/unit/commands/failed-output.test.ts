@@ -70,6 +70,21 @@ it('shows names in place of the values of the failed release, and no escapes', a
   ]);
 });
 
+it('shows names in the output of a migration, but not in its log', async () => {
+  const migrate = {
+    image: 'app',
+    restart: 'no',
+    environment: { DB: 'postgres://app:open-sesame@db/app' },
+    labels: { exit: '0', output: 'migrating postgres://app:open-sesame@db/app' },
+    deploy: on('h2'),
+  };
+  const web = { image: 'app', depends_on: { migrate: { condition: 'service_completed_successfully' } } };
+  const { code, err } = await deploy('wiki', { migrate, web });
+  expect([code, printed(err)], err).toEqual([0, ['migrating $DB']]);
+  const log = await run('logs wiki_migrate');
+  expect(log.out + log.err).toContain('open-sesame');
+});
+
 it('prints the lines for a first deploy and an update, and those of two alike services once', async () => {
   const app = { image: 'app', labels: crashing('no module named pay'), restart: 'no' };
   const first = await deploy('twins', { web: app, worker: app });

@@ -29,6 +29,7 @@ export async function streamLogs(request: ApiRequest<LogsContext>, response: Ser
     untilEnd: query.get('untilEnd') === 'true',
     previous: query.get('previous') === 'true',
     latest: query.get('latest') === 'true',
+    masked: query.get('masked') === 'true',
     run: query.get('run') ?? undefined,
     tail: wholeNumberParam(query, 'tail'),
     sinceMs: wholeNumberParam(query, 'sinceMs'),
