@@ -81,7 +81,8 @@ it('shows names in the output of a migration, but not in its log', async () => {
   const web = { image: 'app', depends_on: { migrate: { condition: 'service_completed_successfully' } } };
   const { code, err } = await deploy('wiki', { migrate, web });
   expect([code, printed(err)], err).toEqual([0, ['migrating $DB']]);
-  expect((await run('logs wiki_migrate')).err).toContain('open-sesame');
+  const log = await run('logs wiki_migrate');
+  expect(log.out + log.err).toContain('open-sesame');
 });
 
 it('prints the lines for a first deploy and an update, and those of two alike services once', async () => {
