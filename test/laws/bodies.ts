@@ -196,6 +196,7 @@ export const ROWS: { [K in KindName]: KindRows<RecordBodies[K]> } = {
       }),
       proxyImage: fc.constantFrom(undefined, 'no image'),
       readyProxyImage: fc.constantFrom(undefined, 'no image'),
+      proxyTurn: fc.constantFrom(undefined, 2),
       refusedRequest: fc.constant(undefined),
       images: fc.constantFrom(undefined, [{ image: 'web:1', status: 'failed' as const }]),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),

@@ -12,6 +12,7 @@ import { writeRow } from '../../rows/records/write.ts';
 import { strainForRecord } from './condition.ts';
 import { boundedWall, ownStartNonce } from './duplicate-key.ts';
 import { fullDataDisksForRecord, fullDiskForRecord } from './full-disk.ts';
+import { proxyTurnForRecord } from './proxies.ts';
 import { clockSetBackForRecord } from './set-back.ts';
 import { markShutdownEnded } from './shutdown.ts';
 import { steadyLoadForRecord } from './steady-load.ts';
@@ -98,6 +99,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     proxyImage:
       state.local.proxyImage === undefined ? held?.proxyImage : (state.local.proxyImage ?? undefined),
     readyProxyImage: state.local.readyProxyImage,
+    proxyTurn: proxyTurnForRecord(state, held),
     refusedRequest: state.local.refusedRequest,
     locks: state.local.locks?.length === 0 ? undefined : (state.local.locks ?? held?.locks),
     failingDomains: ifAny(state.local.requests.failing.map(({ domain }) => domain)),

@@ -80,6 +80,7 @@ const pathDifference = object({
 export type UrlPathDifference = ReturnType<typeof pathDifference>;
 
 export const MAX_REPORTED_LINKS = 20;
+export const MAX_PROXY_TURN = 1_000_000;
 
 /** `isPortOpen`: a TCP connect succeeds; `isApart`: no third host passes rows on either */
 const missingLink = object({ host: text(100), isPortOpen: flag, isApart: flag });
@@ -199,6 +200,8 @@ const parse = object({
   proxyImage: optional(text(500)),
   /** the default image, once this host has pulled it for a proxy that still runs another (rule E9) */
   readyProxyImage: optional(text(500)),
+  /** its place among the hosts that have pulled that image; the lowest replaces its proxy (rule E16) */
+  proxyTurn: optional(integer(1, MAX_PROXY_TURN)),
   /** a request that the read-only socket has refused, and the services that may have sent it (rule A3) */
   refusedRequest: optional(
     object({ request: text(MAX_REFUSED_REQUEST_LENGTH), services: list(text(100), MAX_REFUSED_SERVICES) }),

@@ -170,6 +170,7 @@ function host(): RecordBodies['host'] {
     shutdown: undefined,
     proxyImage: undefined,
     readyProxyImage: undefined,
+    proxyTurn: undefined,
     refusedRequest: undefined,
     locks: undefined,
     images: undefined,

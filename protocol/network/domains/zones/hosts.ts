@@ -8,7 +8,7 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { confirmedLabels } from '../../../membership/verdict/confirmed.ts';
 import { hostsToUpgrade } from '../../../membership/verdict/level.ts';
-import { hasProxy } from '../../../membership/verdict/proxies.ts';
+import { hasProxy, proxyTurnOf } from '../../../membership/verdict/proxies.ts';
 import { isShuttingDown } from '../../../membership/verdict/shutdown.ts';
 import { hostBody, hostState, isDrained, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { isWorker } from '../../../rows/records/member.ts';
@@ -50,7 +50,9 @@ export function outdatedProxyHosts(state: State): HostId[] {
   if (named !== undefined || outdated.length === 0) return outdated;
   // Hosts of different releases have different defaults, and would not agree whose turn it is.
   if (hostsToUpgrade(state).length > 0) return [];
-  return outdated.filter((host) => hostBody(state, host)?.readyProxyImage === image);
+  return outdated
+    .filter((host) => hostBody(state, host)?.readyProxyImage === image)
+    .sort((a, b) => proxyTurnOf(state, a) - proxyTurnOf(state, b));
 }
 
 export const msInHostState = ({ now, self, membership }: State, host: HostId): Millis =>

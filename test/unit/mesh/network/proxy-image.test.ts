@@ -58,3 +58,11 @@ it('a host that cannot pull the default stays in DNS, and holds up no other host
   for (const index of [0, 1]) report(index, FORMER, DEFAULT_PROXY_IMAGE);
   expect(turns().filter(Boolean)).toHaveLength(1);
 });
+
+it.each([0, 1])('a host that pulls the default later waits for the one that has begun: %i', (first) => {
+  const { report, turns } = scene(FORMER);
+  for (const index of [first, 1 - first]) report(index, FORMER, DEFAULT_PROXY_IMAGE);
+  expect(turns()).toEqual([first === 0, first === 1]);
+  report(first, DEFAULT_PROXY_IMAGE);
+  expect(turns()).toEqual([first === 1, first === 0]);
+});
