@@ -3,6 +3,7 @@
  * bytes.
  */
 import type { Stream } from '@libp2p/interface';
+import { countCarried } from './garbage.ts';
 import type { BulkConnector } from './second-connection.ts';
 
 /**
@@ -130,6 +131,7 @@ export function createCallStream(stream: Stream, limits: StreamReadLimits = {}, 
   readFrames(
     stream,
     (message) => {
+      countCarried(message.length);
       unread.push(message);
       unreadBytes += message.length;
       if (unreadBytes > READ_AHEAD_BYTES) setReading(stream, false);
@@ -159,6 +161,7 @@ export function createCallStream(stream: Stream, limits: StreamReadLimits = {}, 
     },
     async write(message) {
       if (stream.writeStatus !== 'writable') throw new Error('connection was lost');
+      countCarried(message.length);
       sending.add(encodeFrame(message));
       await waitUntilWritable(stream);
     },

@@ -11,6 +11,8 @@ export const NODE_FLAGS = [
   '--invocation-count-for-turbofan=40000',
   // One V8 worker thread for compiling and garbage collection is enough. Each further thread costs memory.
   '--v8-pool-size=1',
+  // A large call between hosts frees its buffers itself.
+  '--expose-gc',
 ];
 
 /**
