@@ -1,17 +1,16 @@
 /** Finds the changes that have no safe way to treat a written anonymous volume (rule D18). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { VOLUME_DATA_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isAnonymousMount } from '../../model/services/options/mounts.ts';
+import type { Service } from '../../model/services/read.ts';
 import type { AnonymousVolumeRecord } from '../../model/volumes/anonymous.ts';
 import { declaredAsData, mountAt, writtenAnonymousVolumes } from '../../model/volumes/anonymous-data.ts';
 import { isSameImage, mayHoldOldCode } from '../../model/volumes/inherited.ts';
 import { asksToStartFirst, cannotRunSideBySide } from '../../model/volumes/replacement.ts';
-import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
+import { type Change, type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
 
 /** Lists the written volumes of the containers that a step replaces. */
 function writtenBefore(state: State, { held, spec }: ChangeStep): AnonymousVolumeRecord[] {
@@ -28,11 +27,9 @@ function isUndecided(spec: ServiceSpec, { path }: AnonymousVolumeRecord): boolea
 const advice = (path: string, ifKept: string): string =>
   `add \`{type: volume, target: ${path}, x-shoal: {data: true}}\` to its volumes to keep these files${ifKept}, or write \`data: false\` there for a new volume at each update`;
 
-/** A stack file cannot label an anonymous mount, so the label that this command adds stays (rule A2). */
-function dockerAdvice(service: string, path: string, ifKept: string): string {
-  const mount = shellQuote(`type=volume,dst=${path},volume-label=${VOLUME_DATA_LABEL}=true`);
-  return `first run \`docker service update --mount-add ${mount} ${service}\` to keep these files${ifKept}, or the same with \`false\` for a new volume at each update`;
-}
+/** Swarm gives each task new anonymous volumes, so a pipeline that is written for it counts on none. */
+const isOnlyOfDocker = ({ origin }: Change, { releases }: Service): boolean =>
+  origin === 'docker' && releases.every(({ deploy }) => deploy?.kind !== 'file');
 
 export const seededVolumeGuard: ChangeGuard = (state, change) =>
   change.renewsAnonymous || change.isRollback
@@ -40,14 +37,13 @@ export const seededVolumeGuard: ChangeGuard = (state, change) =>
     : faultsPerService(change, (step) => {
         const { held, spec } = step;
         if (!held || isSameImage(specImage(held.spec), specImage(spec))) return null;
-        const ifKept = " in place of the new image's";
-        const adviceFor = (path: string): string =>
-          change.origin === 'docker' ? dockerAdvice(spec.Name, path, ifKept) : advice(path, ifKept);
+        if (isOnlyOfDocker(change, held)) return null;
+        const how = change.origin === 'docker' ? ', and deploy that file with `shoal deploy`' : '';
         return writtenBefore(state, step)
           .filter((one) => isUndecided(spec, one) && mayHoldOldCode(spec, one))
           .map(
             ({ path }) =>
-              `its tasks have written to ${path}, where the old image has files too: ${adviceFor(path)}`,
+              `its tasks have written to ${path}, where the old image has files too: ${advice(path, " in place of the new image's")}${how}`,
           );
       });
 

@@ -64,29 +64,25 @@ it('a failed image that took such a volume over is undone with it', () => {
   expect(updated(mesh, store('bad', true))).toEqual(volumes);
 });
 
-const MOUNT_ADD = 'docker service update --mount-add type=volume,dst=/store,volume-label=shoal.data=true db';
-
-it("a Docker client's new image is refused too, until the mount decides", () => {
+it("a Docker client's new image is refused too, until the file decides", () => {
   const { mesh, home, volumes } = filled(store('db:1'), SEEDED);
-  expect(() => editAsDocker(mesh, home, store('db:2'))).toThrow(MOUNT_ADD);
+  expect(() => editAsDocker(mesh, home, store('db:2'))).toThrow(MOUNT);
   editAsDocker(mesh, home, store('db:2', true));
   runFor(mesh, 40_000);
   expect(volumesInUse(mesh)).toEqual(volumes);
 });
 
-it.each([true, false])("so it is if only Docker's clients deploy the service, until `data: %s`", (isData) => {
+it("a service that only Docker's clients deploy gets a new volume with a new image, as under Swarm", () => {
   const mesh = readyMesh(3, { image: () => ({ volumes: ['/store'] }) });
   const host = mesh.hosts[0]!;
   commandOk(mesh, host, { command: 'deploy', stack: null, services: [storeWith([])], edit: 'new' });
   runFor(mesh, 10_000);
   fill(mesh, SEEDED);
   const [written] = volumesInUse(mesh);
-  expect(() => editAsDocker(mesh, host, storeWith([], 1, 'db:2'))).toThrow(MOUNT_ADD);
-  for (const image of ['db:1', 'db:2']) {
-    editAsDocker(mesh, host, store(image, isData));
-    runFor(mesh, 40_000);
-  }
-  expect([...new Set(volumesInUse(mesh))].map((volume) => volume === written)).toEqual([isData]);
+  editAsDocker(mesh, host, storeWith([], 1, 'db:2'));
+  runFor(mesh, 40_000);
+  expect(volumesInUse(mesh).map((volume) => volume === written)).toEqual([false]);
+  expect(mesh.hosts.some(({ engine }) => engine.volumes.has(written!))).toBe(true);
 });
 
 it("a Docker client's rollback is never refused", () => {
