@@ -7,6 +7,7 @@ import { ALLOW_OTHER_WRITERS_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { isAbsent } from '../../model/services/deferred.ts';
 import { isGlobal } from '../../model/services/read.ts';
+import { areDatabasesApart } from '../../model/volumes/database.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
 import { databasesSharedWith, isLasting, startsDatabase } from '../../views/queries/second-server.ts';
 import { type ChangeGuard, faultsPerService } from './change.ts';
@@ -19,6 +20,7 @@ export const secondServerGuard: ChangeGuard = (state, change) =>
       .filter(({ server }) => server.stack === (spec.Labels?.[STACK_LABEL] ?? null))
       .filter(({ server }) => isLasting(server.spec) && !isAbsent(server))
       .filter(({ server }) => startsDatabase(spec, server.spec, []) && startsDatabase(server.spec, spec, []))
+      .filter(({ server, volume }) => !areDatabasesApart(spec, server.spec, volume))
       .map(
         ({ server, volume }) =>
           `${server.name} runs the same server on the database in ${volume}, and two of them damage it: run \`docker service rm ${server.name}\` first, or add the label \`${ALLOW_OTHER_WRITERS_LABEL}=true\` if they are not database servers`,

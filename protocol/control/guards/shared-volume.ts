@@ -13,9 +13,11 @@ import { type ChangeGuard, faultsPerService, specsAfterChange } from './change.t
 export const OWN_VOLUMES_ADVICE =
   'for a new volume for each replica, put {{.Task.Slot}} in the `name` of the volume';
 
+const NO_SERVERS_ADVICE = 'write `x-shoal: {allow_other_writers: true}` if they are not database servers';
+
 function whyNotShareable(spec: ServiceSpec, source: string): string | null {
   if (wouldShareDatabase(spec, source))
-    return `its replicas would all write the database in ${source}, which damages it: run one replica, or ${OWN_VOLUMES_ADVICE}`;
+    return `its replicas would all write the database in ${source}, which damages it: run one replica, ${NO_SERVERS_ADVICE}, or ${OWN_VOLUMES_ADVICE}`;
   return needsSeveralHosts(spec)
     ? `its replicas share ${source}, so they must run on one host, but max_replicas_per_node forbids that: raise it, or ${OWN_VOLUMES_ADVICE}`
     : null;
@@ -52,7 +54,7 @@ export const sharedDatabaseGuard: ChangeGuard = (state, change) => {
       .filter((mount) => isDatabaseMount(mount.owner, mount.path) && isOneForAll(spec, mount))
       .map(({ owner, path, source }) => {
         const where = owner === spec ? source : `${path} of ${owner.Name}`;
-        return `its replicas would all write the database in ${where}, which damages it: run one replica, or write \`x-shoal: {allow_other_writers: true}\` if they are not database servers`;
+        return `its replicas would all write the database in ${where}, which damages it: run one replica, or ${NO_SERVERS_ADVICE}`;
       });
   });
 };
