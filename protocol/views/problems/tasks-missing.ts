@@ -9,6 +9,7 @@ import type { State } from '../../base/state.ts';
 import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
+import { neededFoldersOf } from '../../model/services/needed-folders.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { readOnlyBindsOf } from '../../model/services/read-folders.ts';
 import { volumeToFailOver } from '../../model/volumes/standbys.ts';
@@ -25,12 +26,14 @@ import {
 import { isTaskLate, missingTasks } from './late.ts';
 
 /**
- * For a host that lacks only sources of read-only bind mounts, which Compose would have created. Null while a
- * host is away, since that one may have the files.
+ * For a host that lacks only sources of bind mounts, which Compose would have created. Null while a host is
+ * away, since that one may have the files.
  */
 function folderFixes(state: State, service: Service, slot: Slot): [Fix, Fix] | null {
-  const { requirements } = hostNeedsOf(service, [service]);
-  const folders = readOnlyBindsOf(service.spec).flatMap(({ Source }) => (isSystemPath(Source) ? [] : Source));
+  const written = neededFoldersOf(state.table, service.id, service.spec);
+  const { requirements } = hostNeedsOf(service, written.length > 0 ? [] : [service]);
+  const read = readOnlyBindsOf(service.spec).flatMap(({ Source }) => (isSystemPath(Source) ? [] : Source));
+  const folders = [...read, ...written];
   const forecast = folders.length > 0 && singleSlotForecast(state, service)(slot);
   if (!forecast || forecast.expected !== null) return null;
   if (!isGlobal(service.spec) && forecast.refused.length < presentHosts(state).length) return null;

@@ -1,7 +1,9 @@
 /** Swarm starts no task on a missing folder, so Docker's clients get no empty one in its place (rule D6). */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { runFor } from '../../../../sim/mesh/mesh.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
+import { runningPlans } from '../../../../sim/engine/writers.ts';
+import { runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { ofKind } from '../findings.ts';
 import { deploying, usersMesh } from '../users.ts';
 import { hostsOf, mounting } from './system-folders.ts';
@@ -85,12 +87,14 @@ describe('a host that lacks the folder, and gets a task of a global service late
   }
 
   it('waits for the folder, also after an update', () => {
-    const { send, held, engine, runners } = late('has');
+    const { mesh, send, held, engine, runners } = late('has');
     expect(runners()).toEqual(['h1']);
+    expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain(`mkdir -p ${PATH}`);
     const { id, version } = held('web')!;
     const updated = { ...web({ image: 'web:2' }), Mode: global.Mode };
     expect(send(updated, ['has', 'lacks'], { edit: { id, version, isRollback: false } })).toBe('');
     expect(runners()).toEqual(['h1']);
+    expect(runningPlans(mesh.hosts[0]!.engine).map(({ image }) => image)).toEqual(['web:2']);
     engine.lacks.clear();
     expect(runners()).toEqual(['h1', 'h2']);
   });
