@@ -5,6 +5,7 @@
 
 import { ALLOW_OTHER_WRITERS_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { isAbsent } from '../../model/services/deferred.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { areDatabasesApart } from '../../model/volumes/database.ts';
@@ -23,6 +24,6 @@ export const secondServerGuard: ChangeGuard = (state, change) =>
       .filter(({ server, volume }) => !areDatabasesApart(spec, server.spec, volume))
       .map(
         ({ server, volume }) =>
-          `${server.name} runs the same server on the database in ${volume}, and two of them damage it: run \`docker service rm ${server.name}\` first, or add the label \`${ALLOW_OTHER_WRITERS_LABEL}=true\` if they are not database servers`,
+          `${server.name} runs the same server on the database in ${volume}, and two of them damage it: run \`docker service rm ${shellQuote(server.name)}\` first, or add the label \`${ALLOW_OTHER_WRITERS_LABEL}=true\` if they are not database servers`,
       );
   });
