@@ -164,6 +164,27 @@ it('hides such a value in the output of a command, and in a program that cannot 
   );
 });
 
+it('leaves flags, indentation and the ordinary words of such a release readable', () => {
+  const { deployFilled, shown } = shop();
+  const content = '# The connection fails without a password\nserver {\n        requirepass $WORD\n}';
+  const script = 'echo waiting for the db; exec app --max-memory=1g';
+  deployFilled(
+    { command: ['sh', '-c', script], configs: ['login'] },
+    { WORD },
+    { configs: { login: { content } } },
+  );
+  for (const line of [
+    "unknown option '--max-memory'",
+    'connection refused: no password',
+    '        at main (app.js:1)',
+    'looking for pages',
+  ])
+    expect(shown(line)).toBe(line);
+  expect(shown(`token%20${WORD}s and         ${WORD} fail`)).toBe(
+    'token%20[config st_login]s and         [config st_login] fail',
+  );
+});
+
 it('shows the other words of a release once a deploy has told its places, also with another image', () => {
   const { read, send, deploy, deployFilled, shown } = shop();
   const web = { command: ['gunicorn', 'shop:application', '$WORD'], configs: ['login'] };

@@ -24,6 +24,9 @@ const URL_PASSWORD = /:\/\/[^\s:/]*:(\S+)@/g;
 /** A secret may be a file of settings, with `KEY=value`, `key: value` or JSON. */
 const SETTING_VALUE = /[=:] *(?:"([^"\n]*)"|'([^'\n]*)'|([^\n]*))/g;
 const WORD = /[\p{L}\p{N}]/u;
+/** At most seven letters, so no value that is long enough to be hidden. */
+const SHORT_START = /^\p{L}{1,7}(?=\s)/u;
+const SHORT_END = /(?<=\s)\p{L}{1,7}$/u;
 
 const settingsIn = (text: string): string[] =>
   [...text.matchAll(SETTING_VALUE)]
@@ -65,19 +68,31 @@ function* piecesOf(text: string): Generator<string> {
     yield text.slice(to - MIN_HIDDEN_CHARACTERS, to);
 }
 
+/** Takes spaces and the short remains of other words off both ends of a run. */
+function trimmed(text: string, { from, to }: { from: number; to: number }) {
+  const splitsWord = (at: number): boolean => WORD.test(text.charAt(at - 1)) && WORD.test(text.charAt(at));
+  const run = text.slice(from, to);
+  const start = from + (splitsWord(from) ? (SHORT_START.exec(run)?.[0].length ?? 0) : 0);
+  const end = to - (splitsWord(to) ? (SHORT_END.exec(run)?.[0].length ?? 0) : 0);
+  const rest = text.slice(start, end);
+  return { from: end - rest.trimStart().length, to: start + rest.trimEnd().length };
+}
+
 /** Finds the runs of a text that an opaque value has too. */
 function sharedPlacesOf(text: string, { name, value }: NamedValue) {
   const pieces = [...piecesOf(text)];
   const wanted = new Set(pieces);
   const shared = new Set(piecesOf(value).filter((piece) => wanted.has(piece)));
-  const places: { from: number; to: number; name: string }[] = [];
+  const places: { from: number; to: number }[] = [];
   for (const [from, piece] of pieces.entries()) {
     if (!shared.has(piece)) continue;
     const last = places.at(-1);
     if (last && last.to >= from) last.to = from + piece.length;
-    else places.push({ from, to: from + piece.length, name });
+    else places.push({ from, to: from + piece.length });
   }
-  return places;
+  return places
+    .map((place) => ({ ...trimmed(text, place), name }))
+    .filter(({ from, to }) => to - from >= MIN_HIDDEN_CHARACTERS);
 }
 
 export type Mask = (text: string) => string;

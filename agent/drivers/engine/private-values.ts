@@ -89,6 +89,9 @@ export function commandValues(task: TaskTemplate): NamedValue[] {
 export const filledValues = (state: State, service: Service, texts: readonly string[]): NamedValue[] =>
   filledValuesIn(state, service, texts).map(({ name, value }) => named(`$${name}`, value));
 
+/** Errors are about flags, which are names, and no program reads a comment. Both share much with any message. */
+const FLAG_OR_COMMENT = /(?<!\S)--[a-z][a-z-]*(?![^\s=])|^[ \t]*#[ \t].*/gm;
+
 /** Lists these words of commands and these values as opaque, unless a deploy has told what it filled in. */
 export function opaqueValues(
   state: State,
@@ -98,7 +101,11 @@ export function opaqueValues(
 ): NamedValue[] {
   if (!lacksFilledPlaces(state, service, task)) return [];
   const ofWords = words.filter((word) => !isProgramOf(task, word)).map((word) => named('[command]', word));
-  return [...values, ...ofWords].map((one) => ({ ...one, isOpaque: true }));
+  return [...values, ...ofWords].map((one) => ({
+    ...one,
+    value: one.value.replace(FLAG_OR_COMMENT, '\n'),
+    isOpaque: true,
+  }));
 }
 
 /** Lists the other values of the settings, where `isWanted` accepts the keys that lead to them. */
