@@ -40,7 +40,6 @@ export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless> = {
   'rule-not-in-file':
     'The command only adds an access rule, and a deploy of the file to this service keeps it.',
   'still-private': 'An access rule covers more than the file says, so nothing is opened.',
-  'deep-name': 'Only a name that is new lacks its certificate, and the others keep theirs.',
   'former-copy': 'The copy was read-only and came from the client, which still has those files.',
   'replaced-folder':
     'The task only reads the folder, or an operator has accepted the new one: a guard refuses the rest.',

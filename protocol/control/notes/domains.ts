@@ -8,7 +8,6 @@ import { mayServeHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
 import { declaredRoutes, defaultRoutePort, routesOf } from '../../model/services/routes.ts';
 import { accessBypassNotes, stillProtectedNotes } from '../../network/domains/access/notes.ts';
-import { cloudflareDepthNotes } from '../../network/domains/zones/deep-names.ts';
 import { type Change, type ChangeStep, untouchedServices } from '../guards/change.ts';
 
 export const routeWithoutPort = (spec: ServiceSpec): DomainRoute | undefined =>
@@ -41,11 +40,6 @@ export function changedRoutePortNotes(_state: State, { held, spec }: ChangeStep)
   return [
     `${routeKey(moved)} is now routed to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
   ];
-}
-
-export function deepSubdomainNotes(state: State, { held, spec }: ChangeStep): string[] {
-  const old = held ? routesOf(held.spec).map(({ name }) => name) : [];
-  return routesOf(spec).flatMap(({ name }) => (old.includes(name) ? [] : cloudflareDepthNotes(state, name)));
 }
 
 export const stillPrivateNotes = (state: State, spec: ServiceSpec): string[] =>

@@ -10,7 +10,7 @@ import { mayDnsPointAt } from '../access/console.ts';
 import { domainSettings } from '../documents.ts';
 import { consoleRoute } from '../routes.ts';
 import { judgePublicAddresses, type PublicIpEvidence, type PublicIpVerdict } from './addresses.ts';
-import { isNestedSubdomain } from './deep-names.ts';
+import { areAddressesPublicAt, isNestedSubdomain } from './deep-names.ts';
 import {
   addressRecord,
   type DnsChange,
@@ -80,7 +80,7 @@ export function isCloudflareProxied(
   state: State,
   name: string,
   found: RecordsAndOwnership,
-  areAddressesPublic = false,
+  areAddressesPublic = areAddressesPublicAt(state, name),
 ): boolean {
   const wasProxied = found.records.some(({ isProxied }) => isProxied);
   if (isNestedSubdomain(state, name) && (areAddressesPublic || showsAddresses(found)))
@@ -159,5 +159,6 @@ export function planPublicZone(
       entry.state === 'foreign' || !addresses.some(({ address }) => address === value);
     return { ...entry, others: valuesOf(one).filter(isOther).slice(0, 3) };
   });
-  return { memory: { ...before, names, addresses }, changes, leaving, verdicts };
+  const shown = areAddressesPublic && zone.settings?.provider === 'cloudflare' && { areAddressesPublic };
+  return { memory: { ...before, names, addresses, ...shown }, changes, leaving, verdicts };
 }

@@ -1,7 +1,7 @@
 /** The zones of the mesh, and what the duty `public-dns` remembers of each (rule E12). */
 
 import type { State } from '../../../base/state.ts';
-import { flag, integer, list, nullable, object, oneOf, text } from '../../../base/wire/shape.ts';
+import { flag, integer, list, nullable, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
 import { loadObjects as listObjects } from '../../../model/objects/store.ts';
 import { type PublicZoneSettings, publicZoneType } from '../../../model/objects/types/dns-zone.ts';
 import { unixMsShape } from '../../../model/objects/types/shapes.ts';
@@ -53,8 +53,12 @@ const shape = object({
   refusal: nullable(text(400)),
   names: list(name, 2 * MAX_ZONE_NAMES),
   addresses: list(address, 4 * MAX_ZONE_ADDRESSES),
+  /** a name with shoal's records goes round Cloudflare's proxy */
+  areAddressesPublic: optional(flag),
 });
-export type PublicZoneMemory = ReturnType<typeof shape>;
+export type PublicZoneMemory = Omit<ReturnType<typeof shape>, 'areAddressesPublic'> & {
+  areAddressesPublic?: boolean | undefined;
+};
 export type PublicNameMemory = PublicZoneMemory['names'][number];
 export type PublicAddressMemory = PublicZoneMemory['addresses'][number];
 
