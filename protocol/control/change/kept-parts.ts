@@ -1,5 +1,6 @@
 /** Finds the addresses, networks and aliases that a service keeps until its deploy has worked (rule C91). */
 
+import { isStateful } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
 import { DOMAINS_LABEL, ENCRYPTED_NETWORKS_LABEL, PROXY_OPTIONS_LABEL } from '../../base/formats/labels.ts';
@@ -21,7 +22,6 @@ import {
 import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import { hostPortsOf, type Service, shortName } from '../../model/services/read.ts';
 import { proxyOptionsOf } from '../../model/services/routes.ts';
-import { replacementOf } from '../../model/volumes/replacement.ts';
 import { dnsNamesOf } from '../../model/volumes/successors.ts';
 import {
   routesOfReleases,
@@ -126,9 +126,10 @@ export function deferNetworkRemovals(
 
 /**
  * Adds the DNS names that other services take from `held`. They wait for the verdict, unless the new owner
- * works already, or the old one has data: writes should not go to two places for long.
+ * works already. A service with data keeps none, since later writes would be missing from its successor.
  */
 export function deferPassingNames(
+  state: State,
   { services: steps, stack = null }: Change,
   updating: readonly ChangeStep[],
   held: Service,
@@ -140,9 +141,9 @@ export function deferPassingNames(
   const own = [...namesIn(steps.filter((step) => step.held === held)), ...kept.aliases];
   const taken = [shortName(held), ...activeAliasesOf(held)].filter((name) => namesIn(steps).includes(name));
   const names = without([...new Set([...taken, ...(earlier?.names ?? [])])], own);
-  if (names.length === 0 || kept.pruned === 'stopped') return kept;
+  if (names.length === 0 || kept.pruned === 'stopped' || isStateful(state, held)) return kept;
   const isUnproven = namesIn(updating).some((name) => names.includes(name));
-  const isHeld = isUnproven && !replacementOf(held).isStopFirst && (earlier?.isHeld ?? true);
+  const isHeld = isUnproven && (earlier?.isHeld ?? true);
   return { ...kept, passing: { names, since: earlier?.since, isHeld } };
 }
 

@@ -1,6 +1,7 @@
 /** A pruned service runs on beside the new ones if it can (rule C91). */
 
 import { takesNoRequests } from '../../auction/slots/no-requests.ts';
+import { isStateful } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { isAbsent } from '../../model/services/deferred.ts';
@@ -18,9 +19,8 @@ export function canRunBeside(state: State, pruned: Service, steps: readonly Chan
     replacementOf(pruned).isStopFirst || tasks.some(({ row }) => takesNoRequests(state, pruned, row.id));
   // Any new service may be the replacement of the pruned one.
   const isRival = ({ held, spec }: ChangeStep): boolean =>
-    isAbsent(held)
-      ? runsAlone || (reserves(spec) && reserves(pruned.spec))
-      : runsAlone && hasNameOf(spec, pruned);
+    (isAbsent(held) && (runsAlone || (reserves(spec) && reserves(pruned.spec)))) ||
+    (hasNameOf(spec, pruned) && (runsAlone || isStateful(state, pruned)));
   return !steps.some((step) => isRival(step) || needsPartOf(step, pruned));
 }
 

@@ -27,8 +27,9 @@ const PREFERENCE = { held: 0, serving: 1, passing: 2, starting: 3, idle: 4 } as 
 /** Lower is better. */
 export function preferenceOf(subject: NameSubject): number {
   if (!('entry' in subject)) return PREFERENCE.serving;
-  const { tasks, starting, clients, isDuplicate } = subject.entry.service;
+  const { tasks, starting, clients, isDuplicate, isAwaited } = subject.entry.service;
   if (isDuplicate) return PREFERENCE.idle;
+  if (isAwaited) return PREFERENCE.serving;
   if (tasks.length === 0) return starting || clients ? PREFERENCE.starting : PREFERENCE.idle;
   const passing = passingOf(subject);
   if (!passing) return PREFERENCE.serving;

@@ -69,6 +69,8 @@ export interface ZoneService {
   isClone?: true;
   /** the younger of two services that both sides of a partition have created; it may have other data */
   isDuplicate?: true;
+  /** it has data and should run, so it keeps a shared name although it has no task */
+  isAwaited?: true;
   /** its tasks belong to their hosts, since it is global or each replica has volumes of its own (rule N27) */
   isHostBound?: true;
   /** its tasks are named after their hosts */

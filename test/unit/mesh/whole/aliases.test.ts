@@ -79,17 +79,27 @@ it('a second deploy that takes the first one over keeps the name too', () => {
   expect(found(mesh, 'web')).toEqual(['new']);
 });
 
-it.each([
-  ['already serves', server('old:good'), [server('new:good')]],
-  ['follows one with data', withData(server('old:good')), []],
-])('the name passes as soon as it can to a service that %s', (_, old, before) => {
-  const mesh = start({ ...old, ...on('back', 'pg') }, ...before, web('one'), server('api:one'));
-  begin(mesh, [old, server('new:good', 'pg'), web('one'), server('api:two')]);
-  for (let looks = 0; looks < 25; looks++) {
-    runFor(mesh, 200);
-    expect(found(mesh, 'web')).not.toEqual(['nothing']);
-  }
+it('the name passes at once to a service that already serves', () => {
+  const mesh = start(server('old:good', 'pg'), server('new:good'), web('one'), server('api:one'));
+  begin(mesh, [server('old:good'), server('new:good', 'pg'), web('one'), server('api:two')]);
+  runFor(mesh, 200);
   expect(found(mesh, 'web')).toEqual(['new']);
+});
+
+it('no client finds a service with data once its successor may have copied that data', () => {
+  const mesh = start(withData(server('old:good', 'pg')), web('one'));
+  begin(mesh, [withData(server('old:good')), withData(server('new:good', 'pg')), web('one')]);
+  runFor(mesh, 200);
+  expect(found(mesh, 'web')).toEqual(['nothing']);
+  runFor(mesh, 5_000);
+  expect(found(mesh, 'web')).toEqual(['new']);
+});
+
+it('an undo gives all containers the former service again', () => {
+  const mesh = start(server('old:good', 'pg'), web('one'));
+  expect(deployFile(mesh, [server('new:bad', 'pg'), web('two')])).toBe(false);
+  runFor(mesh, 30_000);
+  expect(found(mesh, 'web')).toEqual(['old']);
 });
 
 it('all clients get a new service that works and stays after a failed deploy', () => {
@@ -107,9 +117,27 @@ it('a renamed database leaves its name to the alias of its successor', () => {
   expect(found(mesh, 'web')).toEqual(['new']);
 });
 
-it.each(['blue', 'green'])('an alias of two services outlives the stop of %s', (stopped) => {
-  const mesh = start(server('blue:good', 'pg'), server('green:good', 'pg'), web('one'));
+it.each([
+  ['blue', 'green', false],
+  ['green', 'blue', false],
+  ['blue', 'green', true],
+  ['green', 'blue', true],
+])('an alias of two services outlives the stop of %s, and leads to %s (data: %s)', (stopped, other, data) => {
+  const both = [server('blue:good', 'pg'), server('green:good', 'pg')];
+  const mesh = start(...(data ? both.map(withData) : both), web('one'));
   order(mesh, { command: 'stop', names: [`s_${stopped}`] });
   runFor(mesh, 15_000);
-  expect(found(mesh, 'web')).toEqual([stopped === 'blue' ? 'green' : 'blue']);
+  expect(found(mesh, 'web')).toEqual([other]);
+});
+
+it('a database keeps a shared alias while it restarts', () => {
+  const mesh = start(...[server('blue:good', 'pg'), server('green:good', 'pg')].map(withData), web('one'));
+  const [first] = found(mesh, 'web');
+  begin(mesh, [withData(server(`${first}:two`, 'pg'))], { prune: false });
+  const seen = new Set<string>();
+  for (let looks = 0; looks < 50; looks++) {
+    runFor(mesh, 200);
+    seen.add(found(mesh, 'web')[0]!);
+  }
+  expect(seen).toEqual(new Set([first, 'nothing']));
 });
