@@ -3,6 +3,7 @@
 import { firstLineOf } from '../../../agent/base/system/error-text.ts';
 import type { DockerRequest } from '../../../agent/serve/docker-api/handler.ts';
 import { SERVICE_EDIT_ROUTES } from '../../../agent/serve/docker-api/swarm/service-edits.ts';
+import { SERVICE_ROUTES } from '../../../agent/serve/docker-api/swarm/services.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
@@ -16,11 +17,11 @@ export function fromStackFile(stack: string, spec: ServiceSpec): ServiceSpec {
   return { ...spec, Labels: { ...spec.Labels, [STACK_LABEL]: stack, [IMAGE_LABEL]: Image } };
 }
 
-/** Creates or updates a service. `said` has the error, or the warnings. */
+/** Creates, updates or removes a service. `said` has the error, or the warnings. */
 export async function sendByDocker(
   bed: Bed,
   spec: ServiceSpec,
-  { query = {}, gone = new AbortController().signal } = {},
+  { query = {}, gone = new AbortController().signal, removes = false } = {},
 ) {
   const { life, member, host } = bed.machines.get('h1')!;
   const held = serviceNamed(stateOf(host), spec.Name);
@@ -34,11 +35,13 @@ export async function sendByDocker(
     version: 50,
     gone,
   } as unknown as DockerRequest;
-  const { handler } = SERVICE_EDIT_ROUTES[held ? 'POST /services/:id/update' : 'POST /services/create']!;
+  const { handler } = removes
+    ? SERVICE_ROUTES['DELETE /services/:id']!
+    : SERVICE_EDIT_ROUTES[held ? 'POST /services/:id/update' : 'POST /services/create']!;
   const answer = { end: null as 'done' | 'failed' | null, said: '' };
   enter(life, async () => {
     try {
-      const { Warnings } = Object(await handler(request)).body;
+      const { Warnings } = Object(Object(await handler(request)).body);
       Object.assign(answer, { end: 'done', said: (Warnings ?? []).join('\n') });
     } catch (error) {
       Object.assign(answer, { end: 'failed', said: firstLineOf(error) });
