@@ -74,10 +74,9 @@ async function deploy(context: Context, options: Options): Promise<number> {
     await checkMayShowValues(context);
   }
   const { stack, only, file: files, envFile: envFiles, profile: profiles } = options;
-  const isStored = !options.check && !options.dryRun;
-  const git = isStored
-    ? startGit(context.io, resolve(context.io.cwd, dirname(files?.[0] ?? '.')))
-    : undefined;
+  const git = options.check
+    ? undefined
+    : startGit(context.io, resolve(context.io.cwd, dirname(files?.[0] ?? '.')));
   if (stack !== undefined) {
     if (/\.ya?ml$/i.test(stack))
       throw new UsageError(`${stack} is a file, not the name of a stack: write -f ${stack}`);

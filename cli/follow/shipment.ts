@@ -5,7 +5,7 @@ import { type DeployOptions, MAX_HISTORY_CHARACTERS } from '../../protocol/base/
 import { UsageError } from '../base/failure.ts';
 import type { Io } from '../base/io.ts';
 import { oneLine } from '../base/output/output.ts';
-import { gitCommit, gitUserName } from '../base/process/git.ts';
+import { gitCommit, gitPosition, gitUserName } from '../base/process/git.ts';
 
 /** The error is not commander's, since that would repeat the whole text. */
 function parseMessage(text: string): string {
@@ -30,6 +30,12 @@ export interface GitQuery {
 
 export function startGit({ env }: Io, folder: string): GitQuery {
   const place = { cwd: folder, env };
-  const answers = Promise.all([authorQuery(place), gitCommit(place)]);
-  return { folder, query: answers.then(([author, commit]) => ({ ...author, commit })) };
+  const answers = Promise.all([authorQuery(place), gitCommit(place), gitPosition(place)]);
+  const query = answers.then(([author, commit, { committedAt, branch }]) => ({
+    ...author,
+    commit,
+    committedAt,
+    branch: branch?.slice(0, MAX_HISTORY_CHARACTERS),
+  }));
+  return { folder, query };
 }

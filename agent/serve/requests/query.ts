@@ -52,4 +52,6 @@ export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>
 export const deployOptionsIn = (query: URLSearchParams) => ({
   backup: backupWaiverIn(query),
   plannedAt: wholeNumberParam(query, 'plannedAt'),
+  branch: lineParam(query, 'branch'),
+  committedAt: wholeNumberParam(query, 'committedAt'),
 });

@@ -118,8 +118,9 @@ export function tellMissingConsent(
 export const showPlan = async (deploy: Deploy, body: DeployBody): Promise<number> => {
   const { context, loaded } = deploy;
   const options = { ...deploy.options, filePaths: loaded.filePaths };
+  const query = { ...(await deployQuery(deploy)), showValues: options.showValues };
   const envelope = await context
-    .call('POST /deploy/plan', { body, query: { ...deployQuery(deploy), showValues: options.showValues } })
+    .call('POST /deploy/plan', { body, query })
     .catch((error) => tellOtherRefusals(context, error));
   tellFindings(context, sharedContextNotes(deploy, envelope.data));
   show(context, envelope, (plans) => planText(plans, context.style, options));

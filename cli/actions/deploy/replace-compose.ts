@@ -38,7 +38,7 @@ async function showReplacement(
   { context, options, git }: Deploy,
   body: ReplaceComposeRequest,
 ): Promise<ReplaceComposeResult['services']> {
-  const query = { ...(await git?.query), message: options.message };
+  const query = { ...(await git.query), message: options.message };
   const lines = context.operation('POST /deploy/replace-compose', { body, query });
   const envelope = await showOperation(context, lines, { isDetached: options.detach ?? false });
   if (!envelope) {

@@ -35,3 +35,22 @@ export async function gitCommit(place: Place): Promise<string | undefined> {
   if (status.text) return `${head.text}+changes`;
   return status.isDone ? head.text : `${head.text}+unchecked`;
 }
+
+/** CI often checks out no branch, so the nearest one that has the commit counts, without its remote. */
+async function gitBranch(place: Place): ReturnType<typeof git> {
+  const current = await git(place, 'branch', '--show-current');
+  if (current.text || !current.isDone) return current;
+  const branches = ['--refs=refs/heads/*', '--refs=refs/remotes/*', '--exclude=*/HEAD'];
+  const { text, isDone } = await git(place, 'name-rev', '--name-only', ...branches, 'HEAD');
+  return { text: text.replace(/^undefined$|^remotes\/[^/]+\/|[~^].*/g, ''), isDone };
+}
+
+/** Returns the time of the commit, and its branch if it has one. */
+export async function gitPosition(place: Place): Promise<{ committedAt?: number; branch?: string }> {
+  const [head, branch] = await Promise.all([
+    git(place, 'rev-list', '--timestamp', '--max-count=1', 'HEAD', '--'),
+    gitBranch(place),
+  ]);
+  const committedAt = Number.parseInt(head.text, 10) * 1_000;
+  return branch.isDone && Number.isSafeInteger(committedAt) ? { committedAt, branch: branch.text } : {};
+}

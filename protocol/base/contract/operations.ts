@@ -28,7 +28,7 @@ export interface OperationRoutes {
    * removed and the project starts again. `dryRun` changes nothing.
    */
   'POST /deploy/replace-compose': {
-    query: Omit<DeployOptions, 'timeoutMs'>;
+    query: Pick<DeployOptions, 'author' | 'commit' | 'message'>;
     body: ReplaceComposeRequest;
     out: OperationLine<ReplaceComposeResult>;
   };

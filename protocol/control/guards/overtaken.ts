@@ -6,14 +6,12 @@ import { shoalCommand } from '../../base/text/shell-word.ts';
 import { describeSpecChanges } from '../../model/services/changes.ts';
 import { latestSpec } from '../../model/services/parts.ts';
 import { isTakenBack, stackDeploys } from '../../views/queries/deploys.ts';
-import type { ChangeGuard, ChangeStep } from './change.ts';
+import type { Change, ChangeGuard, ChangeStep } from './change.ts';
 
-export const staleDeployGuard: ChangeGuard = (state, { stack, plannedAt, services, removed = [] }) => {
+export const staleDeployGuard: ChangeGuard = (state, change) => {
+  const { stack, plannedAt } = change;
   if (!stack || plannedAt === undefined) return [];
-  const changing = [
-    ...services.filter(isChange).map(({ spec }) => spec.Name),
-    ...removed.map(({ ownName }) => ownName),
-  ];
+  const changing = changedServiceNames(change);
   const later = stackDeploys(state, stack).filter((one) => !isTakenBack(one) && one.plannedAt > plannedAt);
   return later.flatMap(({ info: { services: touched, caller, by } }) => {
     const undone = touched.find(({ service }) => changing.includes(service));
@@ -24,6 +22,11 @@ export const staleDeployGuard: ChangeGuard = (state, { stack, plannedAt, service
     );
   });
 };
+
+export const changedServiceNames = ({ services, removed = [] }: Change): string[] => [
+  ...services.filter(isChange).map(({ spec }) => spec.Name),
+  ...removed.map(({ ownName }) => ownName),
+];
 
 /** A job that only runs again undoes nothing, so parallel deploys of single services may share it. */
 function isChange({ held, spec }: ChangeStep): boolean {

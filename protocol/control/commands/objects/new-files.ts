@@ -33,6 +33,8 @@ export const MAX_STORED_FILES_BYTES = 16 * 1024 * 1024;
 export interface PreparedFileVersions {
   /** by kind and name */
   ids: ReadonlyMap<string, string>;
+  /** all that the command has sent, changed or not */
+  contents: readonly StoredFileContent[];
   has(kind: FileKind, name: string): boolean;
   /** True if the new content would replace a value that only a command has set. */
   replacesManual(kind: FileKind, name: string): boolean;
@@ -64,6 +66,7 @@ export function prepareFileVersions(
   if (full !== null) return failure('BAD_REQUEST', full);
   return {
     ids,
+    contents,
     has: (kind, name) => ids.has(fileKey({ kind, name })),
     replacesManual: (kind, name) =>
       contents.some((one) => one.kind === kind && one.name === name && replacesManualContent(state, one)),

@@ -53,6 +53,8 @@ const deployShape = object({
   author: line,
   commit: line,
   message: line,
+  branch: line,
+  committedAt: optional(integer()),
   /** how long it may make no progress */
   timeoutMs: optional(integer()),
   /** only for the file of a stack: its number, the stamp of its plan, and the services that it prunes */
