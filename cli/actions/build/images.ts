@@ -26,6 +26,7 @@ import {
 } from './changed.ts';
 import { checksumOf, UNKNOWN_CHECKSUM } from './checksum.ts';
 import { NoDocker, runDocker } from './docker.ts';
+import { isLeftOver, markDeployBuild, unmarkDeployBuild } from './leftover.ts';
 import { buildError, buildImage, findLocalImage, type LocalImage } from './local.ts';
 import { askedPlatform, askFit } from './platform.ts';
 import { isBuildOf, isDeployer, ship } from './ship.ts';
@@ -43,6 +44,8 @@ interface BuildChoice {
   isDry: boolean;
   /** a dry run keeps the running image in place of one that it would build */
   assumesSame?: boolean;
+  /** keeps the running build in place of an image that is left over on this machine */
+  skipsLeftovers?: boolean | undefined;
 }
 
 const usersOf = (services: readonly ServiceSpec[], image: string): ServiceSpec[] =>
@@ -126,11 +129,17 @@ const provide = async (
   wanted: ImageBuild,
   users: ServiceSpec[],
   deployed: ServiceDetail[],
-  { stack, mode, isDry }: BuildChoice,
+  { stack, mode, isDry, skipsLeftovers }: BuildChoice,
 ): Promise<Provided> => {
   const { image, isNamed, isAlways } = wanted;
   const isForced = mode === 'always' || (isAlways && mode !== 'never');
   const held = await findLocalImage(context, wanted);
+  if (held && skipsLeftovers && (await isLeftOver(context, wanted, held, deployed))) {
+    context.tell(
+      `note: the current build stays, since ${image} is left over on this machine; omit --no-build to deploy this folder's code`,
+    );
+    return {};
+  }
   const mayPullOlder = mode === 'missing' && isNamed && !held && followsSources(wanted, deployed);
   const compared =
     (mode === 'changed' || mayPullOlder) && !isForced ? await checksumOf(context.io, wanted) : undefined;
@@ -162,7 +171,9 @@ const provide = async (
   }
   // The checksum comes first, so that an edit during the build counts as a change at the next deploy.
   const checksum = compared ?? (await checksumOf(context.io, wanted));
-  return { checksum, found: isDry ? null : await buildImage(context, wanted, users) };
+  const found = isDry ? null : await buildImage(context, wanted, users);
+  if (found) await markDeployBuild(context, wanted, found);
+  return { checksum, found };
 };
 
 /**
@@ -242,15 +253,17 @@ const presentImage = (deployed: ServiceDetail[], { image, isNamed }: ImageBuild)
 };
 
 /** Builds one image of these services, and sends it nowhere. */
-export const buildHere = (
+export async function buildHere(
   context: Context,
   services: readonly ServiceSpec[],
   wanted: ImageBuild,
-): Promise<LocalImage> =>
-  buildImage(context, wanted, usersOf(services, wanted.image)).catch((error) => {
+): Promise<void> {
+  await buildImage(context, wanted, usersOf(services, wanted.image)).catch((error) => {
     if (!(error instanceof NoDocker)) throw error;
     throw buildError(wanted.image, `was not built: ${oneLine(error.message)}`);
   });
+  await unmarkDeployBuild(context, wanted);
+}
 
 /** Returns the services with the images that were built for them. */
 export const buildImages = async (

@@ -103,3 +103,6 @@ export const imageWithShortDigest = (image: string): string => {
   const digest = withoutDigest(image) === image ? undefined : digestOf(image)?.split(':')[1];
   return shortImageName(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
 };
+
+/** The second name of an image that a deploy has built. A label would change the image's id. */
+export const deployBuildName = (image: string): string => `${imageRepository(image)}:by-deploy`;

@@ -169,11 +169,11 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
   it('run what the other one has built, and prune it', async () => {
     await serve(1, 'two');
     expect(await cli(bed.host(1), 'rm', '--stack', 'site')).toMatchObject({ code: 0 });
-    // A machine that builds for another host keeps its images, like a laptop: here `latest` and one exact
-    // tag.
+    // A machine that builds for another host keeps its images, like a laptop: here `latest`, `by-deploy`
+    // and one exact tag.
     await until('only the images of the builders are left', HEAL_MS, async () => {
       await cli(bed.host(1), 'image', 'prune');
-      return (await imagesOn(1, 'site-page')).length === 2 && (await imagesOn(2, 'site-page')).length === 2;
+      return (await imagesOn(1, 'site-page')).length === 3 && (await imagesOn(2, 'site-page')).length === 3;
     });
   });
 

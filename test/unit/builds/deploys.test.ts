@@ -117,6 +117,48 @@ it('`compose up`, --no-build and a dry run build no changed sources, and the nex
   expect(running().code).toBe('two');
 });
 
+it.each(['one', 'edited'])(
+  '--no-build keeps the build after an unfinished deploy (code: %s)',
+  async (code) => {
+    await run('deploy');
+    const before = stored;
+    write({ 'web/code': 'unreleased' });
+    await run('deploy');
+    stored = before;
+    write({ 'web/code': code });
+    expect((await run('deploy --no-build')).code).toBe(0);
+    expect(stored!.spec).toEqual(before!.spec);
+  },
+);
+
+it('--no-build keeps a build of these sources that another machine has made since', async () => {
+  await run('compose build');
+  const old = docker.tags.get('shop-web:latest')!;
+  write({ 'web/code': 'two' });
+  await run('deploy');
+  docker.tags.set('shop-web:latest', old);
+  await run('deploy --no-build');
+  expect(running().code).toBe('two');
+});
+
+it('--no-build ships what the user has just built, also from the cache', async () => {
+  await run('deploy');
+  const before = stored;
+  write({ 'web/code': 'two' });
+  await run('deploy');
+  stored = before;
+  for (const code of ['two', 'one', 'three']) {
+    write({ 'web/code': code });
+    await run('compose build');
+    await run('deploy --no-build');
+    expect(running().code).toBe(code);
+  }
+  write({ 'web/code': 'four' });
+  docker.build(['--tag', 'shop-web:latest', join(root, 'web')]);
+  await run('deploy --no-build');
+  expect(running().code).toBe('four');
+});
+
 it('replaces no container for the first checksum of a service that 0.5 has stored', async () => {
   await run('deploy');
   const before = running();
