@@ -76,6 +76,26 @@ it('a deploy replaces a secret that was set by hand only with consent', () => {
   expect(asked(file('edited'))).toEqual([]);
 });
 
+describe('an empty secret', () => {
+  const file = (text: string) =>
+    shop(spec('shop_web', secret('shop_pw')), { files: [content('shop_pw', text)] });
+
+  it.each(['', '\n'])('replaces a value only with consent: %j', (empty) => {
+    const { asked, tell, confirm } = open();
+    tell(file('key'));
+    expect(asked(file(empty))).toEqual(['replaced-file']);
+    confirm(file(empty));
+    expect([asked(file(empty)), asked(file('key'))]).toEqual([[], []]);
+  });
+
+  it('needs no consent if it never had a value', () => {
+    const { asked, tell } = open();
+    expect(asked(file('\n'))).toEqual([]);
+    tell(file('\n'));
+    expect(asked(file(''))).toEqual([]);
+  });
+});
+
 describe('the rotation of a secret', () => {
   const file = (text: string) =>
     shop(spec('shop_web', secret('shop_pw')), { files: [content('shop_pw', text)] });
