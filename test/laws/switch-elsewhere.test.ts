@@ -9,6 +9,7 @@ import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { containersOf, deployFile, reboot } from '../unit/mesh/whole/stack.ts';
 import {
+  answerTo,
   CONFIRMED,
   db,
   deploy,
@@ -110,4 +111,13 @@ it.each([
   fault.isOver = true;
   reboot(mesh);
   expect(containersOf(mesh).map(({ plan }) => plan.image)).toEqual(['db:good', 'db:good']);
+});
+
+it('a running service switches only once its user knows that a failure leaves writes behind', () => {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, [db('good', 'old')]);
+  homeOf(mesh, 'old').engine.volumes.set('new', 0);
+  const answer = answerTo(mesh, { command: 'deploy', stack: 's', services: [db('2', 'new')] });
+  expect(answer).toContain('it may go back without its new writes');
+  expect(mountedIn(mesh)).toEqual(['old']);
 });

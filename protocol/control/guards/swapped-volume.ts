@@ -88,7 +88,8 @@ function swapsOf(state: State, change: Change, held: Service, spec: ServiceSpec)
     const left = describeTaskVolumes(state, change, { spec: held.spec, source: old });
     const mounted = describeTaskVolumes(state, change, { spec, source });
     const loss = safeguardLossText(held.spec, old, spec, source);
-    return `${spec.Name}: ${target} would mount ${mounted}. Its previous data, with all writes that you have not copied, is kept in ${left}${loss}`;
+    const undo = hasWriters(held) ? '. If the update fails, it may go back without its new writes' : '';
+    return `${spec.Name}: ${target} would mount ${mounted}. Its previous data, with all writes that you have not copied, is kept in ${left}${loss}${undo}`;
   });
 }
 
