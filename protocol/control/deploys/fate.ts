@@ -3,7 +3,7 @@
 import { candidatesOf, placementRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
-import { taskFailureText, taskReasonText } from '../../auction/claims/texts.ts';
+import { lastFailureText, taskFailureText, taskReasonText } from '../../auction/claims/texts.ts';
 import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
 import { isDeployJob, unfinishedFormerRun } from '../../auction/jobs/former-runs.ts';
@@ -39,13 +39,14 @@ import { hasBegun, isOpen } from '../../model/services/releases/record.ts';
 import { monitorTimesOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { nonRedirectRoutes } from '../../network/domains/access/names.ts';
 import { isStoppedOrScaledToZero, servingClaims } from '../../network/domains/served.ts';
-import { hasWon, isHealthy } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy, LATE_CRASH_MS } from '../../rows/records/claim.ts';
 import { isRolloutComplete } from '../../rows/records/rollout.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { frontPageProbeResults, probedTasks } from '../../views/queries/probed.ts';
 import { serviceInfo, serviceReport } from '../../views/queries/services.ts';
 import { claimAgeMs, updateProgressInfo } from '../../views/queries/update.ts';
 import { releaseOutcomeOf } from '../../views/release/outcome.ts';
+import { currentRolloutRows } from '../../views/trial/period.ts';
 
 /**
  * A new service may crash until the others are ready, so a deploy gives up on it only after so many restarts.
@@ -115,14 +116,34 @@ function fateOfTasks(state: State, part: Part, all: readonly Part[]): Fate {
   if (hasFailed && (noted || onFailure !== 'continue')) return failed(cause());
 
   const counted = countedSlots(state, service, views);
+  const crashes = counted.flatMap(({ slot }) => whyCrashedAgain(state, part, slot) ?? []);
+  if (onFailure !== 'continue' && crashes.length > maxFailureRatio * views.length) return failed(crashes[0]!);
   const watchMs = watchTimeOf(state, part, all, update !== null);
   const hasPassed = (view: SlotView): boolean => hasOutlasted(state, service, view, watchMs);
   const isReplaced = update === null || views.some((view) => !counted.includes(view));
   if (isReplaced && counted.every(hasPassed)) return fateOfAnswers(state, part);
   const pauseMs = Math.max(watchMs(), updatePolicyOf(service).delayMs);
-  const isBusy = claims.some((claim) => isAtWork(state, part, claim, pauseMs));
+  const isBusy = claims.some((claim) => isAtWork(state, part, claim, Math.max(pauseMs, watchMs(claim))));
   return isBusy || isWatched || unfinishedFormerRun(state, service) ? ADVANCES : waits(cause());
 }
+
+/**
+ * The steward's monitoring may end long before the verdict. As during a trial, the second crash then counts.
+ * The tasks of a new service may crash until the others are ready, and a job has its own retries.
+ */
+function whyCrashedAgain(state: State, { service, release }: Part, slot: Slot): string | undefined {
+  if (release.isNew || isDeployJob(state, service)) return undefined;
+  for (const claim of wantedVersionClaims(state, service, slot)) {
+    const { lastFailure: last } = claim.body;
+    if (!last || last.isExcused || last.times < 2 || !hasCrashedSince(claim, release.at ?? 0)) continue;
+    if (last.reason.kind === 'exited' || last.reason.kind === 'out-of-memory')
+      return `${taskName(state, slot)} on ${lastFailureText(state, last)}`;
+  }
+  return undefined;
+}
+
+const hasCrashedSince = ({ body: { lastExit } }: ClaimEntry, at: Millis): boolean =>
+  lastExit !== undefined && !lastExit.cleanEnds && lastExit.at > at;
 
 /** Returns the service of the same deploy for which the first tasks wait in vain. */
 function failedDependency(state: State, service: Service, views: SlotView[], all: readonly Part[]) {
@@ -186,15 +207,20 @@ function whyPutBack(state: State, { slots, generation }: Service): string | unde
 }
 
 /**
- * Returns how long a task must have been healthy. The steward has watched those of a complete update. For a
- * new service a health check is proof enough, unless it replaces a pruned one (rule C28).
+ * Returns how long a task must have been healthy. The steward has watched those of a complete update, but
+ * that time was too short for one that has crashed since. For a new service a health check is proof enough,
+ * unless it replaces a pruned one (rule C28).
  */
 function watchTimeOf(state: State, { service, release }: Part, all: readonly Part[], isUpdating: boolean) {
   const { firstMs, laterMs } = monitorTimesOf(service, state.config.tunables);
   const isSuccessor = release.isNew && all.some((one) => one.release.ends);
   const isComplete = !release.isNew && isRolloutComplete(state.table, service.id, service.generation);
+  const completedAt = Math.min(...currentRolloutRows(state, service).flatMap((one) => one.completedAt ?? []));
+  const isStrict = isComplete && updatePolicyOf(service).onFailure !== 'continue';
   return (claim?: ClaimEntry): Millis => {
     if (isSuccessor || isUpdating) return firstMs;
+    if (isStrict && claim && hasCrashedSince(claim, Math.max(completedAt, release.at ?? 0)))
+      return Math.max(firstMs, LATE_CRASH_MS);
     return isComplete || (release.isNew && claim?.body.isChecked) ? 0 : laterMs;
   };
 }
