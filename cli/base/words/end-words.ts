@@ -92,7 +92,7 @@ const dataFixes = ({ outcome, isDone }: ServiceProgress): Fix[][] =>
  * Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command.
  */
 function fixesFor(standing: ServiceProgress): Fix[] {
-  const { name, outcome, isReplaced, heldBackBy } = standing;
+  const { name, outcome, isReplaced, heldBackBy, wentBack } = standing;
   // `heldBackAdvice` has one command for all updates that are held back.
   if (isReplaced || heldBackBy || dataFixes(standing).length > 0) return [];
   const problems = outcome?.problems ?? [];
@@ -100,7 +100,7 @@ function fixesFor(standing: ServiceProgress): Fix[] {
     problems.find(({ rollback }) => rollback) ??
     standing.problems.find(({ fixes }) => fixes?.some(fixHasCommand));
   if (problem?.fixes) return problem.fixes;
-  if (outcome?.rollback) return [rollbackFix(outcome.rollback)];
+  if (outcome?.rollback && !wentBack) return [rollbackFix(outcome.rollback)];
   // If no problem names a fix, a rollback still ends the update.
   if (problems.some(({ fixes }) => fixes) || !isResumable(standing)) return [];
   return [rollbackFix({ type: 'service', name })];

@@ -64,7 +64,7 @@ const WORDS: { [K in TaskReason['kind']]: (reason: ReasonOf<K>, names: ReasonCon
   told: ({ text }) => text,
 
   'scaled-down': () => 'scaled down',
-  stopped: () => 'stopped by a command',
+  stopped: () => 'its service was stopped',
   'run-over': () => 'its job run has ended',
   unsuitable: () => 'its host no longer suits the service',
   outdated: () => 'a newer version was deployed',

@@ -6,11 +6,9 @@ import { hasRolledBackSlot, isStateful, updateFailures } from '../../auction/slo
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { imageRepository } from '../../base/formats/image-name.ts';
-import { BUILD_CHECKSUM_LABEL } from '../../base/formats/service-labels.ts';
 import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
-import { specImage } from '../../model/services/image.ts';
+import { isSameApp, specImage } from '../../model/services/image.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hasBegun } from '../../model/services/releases/record.ts';
 import { specOfVersion } from '../../model/services/releases/setup.ts';
@@ -93,13 +91,6 @@ function mayHaveMovedOn(state: State, service: Service, back: ServiceSpec, faile
   const isUp = servingClaims(state, service).some(({ row }) => row.group === service.generation);
   const isOtherApp = failed.every((one) => !isSameApp(one.release.spec!, service.spec));
   return isUp && isOtherApp && specImage(back) !== specImage(service.spec);
-}
-
-/** Each built image has a repository of its own, so there the sources tell. */
-function isSameApp(one: ServiceSpec, other: ServiceSpec): boolean {
-  const sources = one.Labels?.[BUILD_CHECKSUM_LABEL];
-  if (sources !== undefined && sources === other.Labels?.[BUILD_CHECKSUM_LABEL]) return true;
-  return imageRepository(specImage(one)) === imageRepository(specImage(other));
 }
 
 /**

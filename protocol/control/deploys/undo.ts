@@ -18,10 +18,12 @@ import { askedRelease } from '../../model/services/releases/list.ts';
 import type { Release, Verdict } from '../../model/services/releases/record.ts';
 import { hasBegun, hasPassed, isAskedFor } from '../../model/services/releases/record.ts';
 import { specOfVersion, withFormerAccessRule } from '../../model/services/releases/setup.ts';
+import { isSameVersion } from '../../model/services/releases/versions.ts';
 import { wayBack } from '../../model/services/releases/way-back.ts';
 import { withDomainsForPorts, withNetworksOf } from '../../model/services/rolled-back.ts';
 import { beginCommandWrites } from '../../model/services/write.ts';
 import { replacesPruned } from '../../model/volumes/successors.ts';
+import { servingClaims } from '../../network/domains/served.ts';
 import { MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
 import { withEarlierStamp } from '../../rows/records/write.ts';
 import { awaitedServices } from '../../views/queries/failing.ts';
@@ -46,6 +48,7 @@ interface Return {
   to: Release | undefined;
   why: string;
   stamp: Hlc;
+  keepsContainers?: boolean;
 }
 
 /** `isPartial`: other services keep their new release, so the database may have moved to another network. */
@@ -60,9 +63,27 @@ export function undoReleases(
     .map((part): Return => {
       const { service, release } = part;
       const to = release.isNew ? undefined : wayBack(service.releases, release);
-      return { service, of: release, to, why: verdicts.get(part)?.why ?? '', stamp: release.writtenAs + 1 };
+      const { why = '', isCause } = verdicts.get(part) ?? {};
+      const keepsContainers = !isCause && to !== undefined && isOnlyRestarted(state, part, to, parts);
+      return { service, of: release, to, why, stamp: release.writtenAs + 1, keepsContainers };
     });
   writeReturns(state, 'undo', returns, isPartial);
+}
+
+/** A second restart undoes nothing, unless the service follows a dependency that returns (rule C26). */
+function isOnlyRestarted(
+  state: State,
+  { service, release }: Part,
+  to: Release,
+  all: readonly Part[],
+): boolean {
+  const returns = (name: string): boolean => all.some((one) => one.service.ownName === name);
+  return (
+    hasBegun(release) &&
+    isSameVersion(release, to) &&
+    servingClaims(state, service).every(({ row }) => row.group === service.generation) &&
+    !service.dependsOn.some((one) => one.restart && returns(one.service))
+  );
 }
 
 function writeReturns(
@@ -105,12 +126,16 @@ function writeReturns(
 }
 
 /** Replica counts and protection stay as they are, and an access rule that the deploy has dropped returns. */
-function specOfReturn(state: State, { service, of, to }: Return, isPartial: boolean): ServiceSpec {
+function specOfReturn(
+  state: State,
+  { service, of, to, keepsContainers }: Return,
+  isPartial: boolean,
+): ServiceSpec {
   const present = { ...service.spec, Name: service.ownName };
   if (!to) return present;
   if (of.ends) return isAbsent(service) ? withSuccessorsRule(present, successorsOf(state, service)) : present;
-  const earlier =
-    to === of ? specOfVersion(present, to) : withFormerAccessRule(specOfVersion(present, to), to.accessRule);
+  const version = specOfVersion(present, keepsContainers ? { ...to, task: present.TaskTemplate } : to);
+  const earlier = to === of ? version : withFormerAccessRule(version, to.accessRule);
   const Mode = to.spec && modeOf(to.spec) !== modeOf(present) ? to.spec.Mode : present.Mode;
   const spec = { ...withDomainsForPorts(present, earlier), ...(Mode && { Mode }) };
   const handedOver = service.deferred?.handedOver ?? [];

@@ -14,8 +14,10 @@ import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { hostBody, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { portsOf } from '../../model/services/parts.ts';
 import { portKey } from '../../model/services/published.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
+import { routesOf } from '../../model/services/routes.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
@@ -29,6 +31,7 @@ import { domainUnreachableFault } from '../../network/domains/visits.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
 import { domainRejectionMessage, frontPageProbeResults } from '../queries/probed.ts';
+import { writesDatabase } from '../queries/second-server.ts';
 import { unopenedPorts } from '../queries/services.ts';
 import { hostsWithAlarm } from './requests-fail.ts';
 
@@ -57,7 +60,7 @@ function whyMissing(state: State, service: Service): string | null {
  * Many files leave `depends_on` out, so requests may need any service of the stack that does not depend on
  * this one. One that was switched off on purpose counts only if it may be a database.
  */
-export function neededServices(state: State, service: Service): Service[] {
+function possibleBackends(state: State, service: Service): Service[] {
   const stack = stackMates(state, service);
   const declared = withDependencies(service, stack);
   function mayBeNeeded(one: Service): boolean {
@@ -68,13 +71,24 @@ export function neededServices(state: State, service: Service): Service[] {
   return stack.filter((one) => runsAlways(state, one) && mayBeNeeded(one));
 }
 
+/** A service with a port or domain is an app of its own, unless it is a database or `depends_on` names it. */
+export function neededServices(state: State, service: Service): Service[] {
+  const declared = withDependencies(service, stackMates(state, service));
+  const isApp = ({ spec }: Service): boolean =>
+    portsOf(spec).length + routesOf(spec).length > 0 && !writesDatabase(state, spec);
+  return possibleBackends(state, service).filter((one) => declared.has(one) || !isApp(one));
+}
+
+/** A service with data is likelier to be the cause than a worker that misses it too. */
+const whyOneIsMissing = (state: State, services: Service[]): string | undefined =>
+  services
+    .toSorted((a, b) => Number(isStateful(state, b)) - Number(isStateful(state, a)))
+    .flatMap((one) => whyMissing(state, one) ?? [])[0];
+
 /** Returns the verdict for those addresses of a service at which a task accepts connections. */
 function judgeService(state: State, service: Service): Verdict {
   if (isStoppedOrScaledToZero(service)) return STOPPED;
-  // A service with data is likelier to be the cause than a worker that misses it too.
-  const [missing] = neededServices(state, service)
-    .sort((a, b) => Number(isStateful(state, b)) - Number(isStateful(state, a)))
-    .flatMap((one) => whyMissing(state, one) ?? []);
+  const missing = whyOneIsMissing(state, neededServices(state, service));
   if (missing) return atRisk(missing);
   const hasErrorPage = frontPageProbeResults(state, service).some(
     ({ answer }) => answer.flaw === 'server-error',
@@ -117,8 +131,11 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService
   if (proxies.length === 0 || entrancesDownFault(state)) return down('no live host takes visitors');
 
   const hasExcusedFailures = proxies.some((host) => hostBody(state, host)?.excusedDomains?.includes(name));
-  if (hostsWithAlarm(state, domain).length > 0 || (ofService.reason && hasExcusedFailures))
-    return failing(`most requests get an error${ofService.reason ? `, and ${ofService.reason}` : ''}`);
+  // Failed requests show that another app may be needed after all.
+  const cause =
+    ofService.reason ?? (hasExcusedFailures && whyOneIsMissing(state, possibleBackends(state, service)));
+  if (hostsWithAlarm(state, domain).length > 0 || (cause && hasExcusedFailures))
+    return failing(`most requests get an error${cause ? `, and ${cause}` : ''}`);
   if (domainRejectionMessage(state, domain) ?? domainUnreachableFault(state, name))
     return failing('a test request has failed');
   if (ofService.reason) return ofService;

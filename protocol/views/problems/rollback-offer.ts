@@ -5,6 +5,7 @@ import type { Fix, RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { serviceNamed } from '../../model/services/find.ts';
+import { isSameApp } from '../../model/services/image.ts';
 import type { Service } from '../../model/services/read.ts';
 import { askedRelease } from '../../model/services/releases/list.ts';
 import type { Release } from '../../model/services/releases/record.ts';
@@ -15,6 +16,7 @@ import { lastWorkingRelease, rollbackTarget } from '../../model/services/release
 import type { DeployedChange } from '../queries/deploys.ts';
 import { changesOf, deploysToTakeBack } from '../queries/deploys.ts';
 import { dataHiddenBy, hiddenWritesText } from '../queries/hidden-writes.ts';
+import { putsDataAtRisk } from '../queries/update-outcome.ts';
 import type { NonEmptyFixes } from './finding.ts';
 import { DEPLOY_AGAIN_FIX } from './finding.ts';
 
@@ -38,7 +40,8 @@ export function rollbackOffer(state: State, service: Service, orAny = false): Ro
   // The rollback of the stack ends the failure of a job, even if everything else is back already.
   const helps =
     changes.some((one) => one.service !== service) || (isJob && before && asked?.verdict?.isCause);
-  if (service.stack !== null && isOfDeploy && helps && !leadsToBadVersion) {
+  const harms = changes.some((one) => wouldHarm(state, one, service));
+  if (service.stack !== null && isOfDeploy && helps && !harms && !leadsToBadVersion) {
     const name = service.stack;
     const loses = hiddenWritesText(
       state,
@@ -67,6 +70,13 @@ function wouldReturn(state: State, { service, before, isChangedSince }: Deployed
   return (
     Boolean(service.deferred?.pruned ?? service.next?.spec) || !isSameVersion(before, contentOf(service.spec))
   );
+}
+
+/** True if the rollback would give the data of another app, which has not failed, to its older release. */
+function wouldHarm(state: State, { service, before }: DeployedChange, failing: Service): boolean {
+  if (!before || service === failing || askedRelease(service.releases)?.verdict?.isCause) return false;
+  const failed = askedRelease(failing.releases)?.spec ?? failing.spec;
+  return !isSameApp(failed, service.spec) && putsDataAtRisk(state, service, withSetup(service.spec, before));
 }
 
 const hiddenBy = (state: State, service: Service, target: Release | undefined): string[] =>

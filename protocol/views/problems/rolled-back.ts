@@ -39,7 +39,7 @@ export const rolledBackProblem: ProblemCheck<ServiceReport> = (state, { service,
   const isAutomatic = deploy ? deploy.kind === 'automatic' : auto?.stamp === stamp;
   const rolled = `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version`;
   const offer = rollbackOffer(state, service);
-  // The service itself is back already.
+  // The service itself is back already, so a rollback mends nothing: it only takes the others back.
   const rollback = offer?.type === 'stack' ? offer : null;
   return {
     kind: 'rolled-back',
@@ -49,7 +49,7 @@ export const rolledBackProblem: ProblemCheck<ServiceReport> = (state, { service,
       : `the ${isAutomatic ? 'automatic ' : ''}update of ${info.name} has failed`,
     cause: back.why || null,
     done: `${isNew ? 'shoal has stopped it' : rolled}${isAutomatic ? ', and does not try this image again' : ''}${describeLeftWrites(state, service)}`,
-    fixes: rollback ? [rollbackFix(rollback), DEPLOY_AGAIN_FIX] : [DEPLOY_AGAIN_FIX],
+    fixes: rollback ? [DEPLOY_AGAIN_FIX, rollbackFix(rollback)] : [DEPLOY_AGAIN_FIX],
     ...(rollback && { rollback }),
     command: shoalCommand('history', info.name),
   };

@@ -69,7 +69,10 @@ export function updateProgressInfo(
       progress: `the update is waiting for a task that has failed: ${failures.why}`,
     };
   const steps = isUpdating ? stepOf(state, service, views) : undefined;
-  const texts = [service.back && returnText(service, isUpdating), steps?.text].filter((text) => text);
+  // A service that the failed deploy has only restarted has no other version to return to.
+  const { isRepeat, verdict } = service.back?.from ?? {};
+  const hasReturned = service.back && (!isRepeat || verdict?.isCause);
+  const texts = [hasReturned && returnText(service, isUpdating), steps?.text].filter((text) => text);
   return {
     ...about,
     update: isUpdating ? 'updating' : null,

@@ -10,6 +10,8 @@ import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { isUnplacedAddedTask } from '../../base/wait/standing.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
+import { askedRelease } from '../../model/services/releases/list.ts';
+import { hasPassed } from '../../model/services/releases/record.ts';
 import { type Domain, domainsOfService } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { hostsWithAlarm } from '../problems/requests-fail.ts';
@@ -109,7 +111,11 @@ export function releaseOutcomeOf(state: State, report: ServiceReport): ReleaseOu
   const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
   const isOnItsWay = info.update !== null || lacksTasks(report) || awaited !== null;
   if (!has('fails') && !isOnItsWay && !has('delays')) return { state: 'good', ...details };
-  const offer = rollbackOffer(state, service);
+  // A release that has passed is not to blame if its task waits for a host or for its data.
+  const asked = askedRelease(service.releases);
+  const isInDoubt = info.update !== null || (asked !== undefined && !hasPassed(asked));
+  const isSuspect = isInDoubt || has('fails') || problems.some((one) => one.rollback);
+  const offer = isSuspect ? rollbackOffer(state, service) : null;
   // A service that has rolled back by itself needs no further rollback of its own.
   const rollback = offer && (offer.type === 'stack' || !service.back) ? offer : undefined;
   return {

@@ -88,13 +88,13 @@ it.concurrent('a bad worker ends with its reason, and names the app that keeps i
   expect([code, err]).toEqual([
     1,
     expect.stringMatching(
-      /shoal: .*1 of 1 running.*code 1.*\n.*of two_web stays\nfix: +shoal rollback two\n/,
+      /shoal: .*1 of 1 running.*code 1.*\n.*of two_web stays\nfix: +correct the program.*\nor: +shoal rollback two\n/,
     ),
   ]);
   expect(err.match(/shoal rollback/g)).toHaveLength(1);
   const { troubles } = JSON.parse((await run('status two --wait --json')).out).data;
   expect(troubles).toMatchObject([
-    { kind: 'rolled-back', fixes: [{ command: 'shoal rollback two' }, { command: null }] },
+    { kind: 'rolled-back', fixes: [{ command: null }, { command: 'shoal rollback two' }] },
   ]);
   expect(err).toContain(troubles[0].text);
   const [alert] = JSON.parse((await run('alerts --json')).out).data.filter(
@@ -141,7 +141,7 @@ it.concurrent('an automatic rollback is a problem until the rest of its stack ha
   expect(await run('deploy', { web, worker: { image: 'worker:2' } })).toMatchObject({ code: 1 });
   expect(await run('status back')).toMatchObject({
     code: 1,
-    out: expect.stringContaining('fix:   shoal rollback back\n'),
+    out: expect.stringContaining('or:    shoal rollback back\n'),
   });
   for (const line of ['rollback back', 'status back'])
     expect(await run(line), line).toMatchObject({ code: 0 });
