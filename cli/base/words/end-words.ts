@@ -256,8 +256,9 @@ function resumeAdvice(paused: readonly ServiceProgress[]): string {
 }
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
-function leftRunningAdvice({ name, isCheckRefused }: TaskInfo): string {
+function leftRunningAdvice({ name, isCheckRefused, failsRequests }: TaskInfo): string {
   const other = `check \`${shoalCommand('logs', name)}\``;
+  if (failsRequests) return `${name} is running, but fails requests: ${other}`;
   if (isCheckRefused)
     return `${name} is running, but refuses the request of its check: correct the check and deploy again, or ${other}`;
   return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;

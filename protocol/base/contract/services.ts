@@ -237,6 +237,8 @@ export interface TaskInfo {
   autoscale?: AutoscaleInfo;
   /** the application refuses the request of its `check`, as with status 404, so waiting will not help */
   isCheckRefused?: boolean;
+  /** it is unhealthy because it fails shoal's first request, as with status 500 at its front page */
+  failsRequests?: boolean;
   /** number of its version in the service's history; null if that version is no longer kept */
   version?: number | null;
   /** one line that explains a state other than `running`, or warns about a running task */
