@@ -6,6 +6,7 @@
 import { taskName } from '../../auction/slots/task-name.ts';
 import { type FrontPageResponse, isSamePageResponse, NO_HTTP_STATUS } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';
+import { nanosToMs } from '../../base/time.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -14,7 +15,8 @@ import type { Domain } from '../../network/domains/routes.ts';
 import { domainUnreachableProblem, routeWithoutTaskProblem } from '../problems/domain-fault.ts';
 import { failingRequestsProblem } from '../problems/requests-fail.ts';
 import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
-import { frontPageProbeResults, probedTasks } from '../queries/probed.ts';
+import { type ProbedTask, probedTasks } from '../queries/probed.ts';
+import { claimAgeMs } from '../queries/update.ts';
 
 function unprobedTask(state: State, service: Service): string | undefined {
   const row = probedTasks(state, service)
@@ -43,14 +45,24 @@ function answerText({ status, to }: FrontPageResponse, answers: string, redirect
 const hasRecovered = (before: FrontPageResponse, { status }: FrontPageResponse): boolean =>
   before.status >= 400 && !deniesAccess(before.status) && status >= 200 && status < 300;
 
+/** Silence says nothing while the task may still be starting. */
+function tellingResults(state: State, { spec }: Service, { claim, results }: ProbedTask) {
+  const periodMs = nanosToMs(spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+  const isStarting = claimAgeMs(state, claim) < state.config.tunables.startDeadlineMs + periodMs;
+  return results.filter(({ answer }) => !isStarting || answer.status !== NO_HTTP_STATUS);
+}
+
 /**
  * Describes how the front pages answer differently since the release. Flawed answers are left out, since they
  * are reported as problems.
  */
 export function frontPageDifferences(state: State, service: Service): string[] {
-  const ofPages = frontPageProbeResults(state, service).flatMap(({ page, answer, before }) => {
+  const results = probedTasks(state, service).flatMap((task) => tellingResults(state, service, task));
+  const ofPages = results.flatMap(({ page, answer, before }) => {
     if (answer.flaw) return [];
-    const asked = page.route ? `GET ${page.name}${page.route.path}/` : `GET / at port ${page.port}`;
+    const asked = page.route
+      ? `GET ${page.name}${page.route.path}/`
+      : `GET / at port ${page.port} of ${service.name}`;
     const now = answerText(answer, 'answers', 'redirects');
     if (before)
       return isSamePageResponse(before, answer) || hasRecovered(before, answer)

@@ -56,6 +56,20 @@ it.each(['start-first', 'stop-first'])('names a changed answer after an update w
   ]);
 });
 
+it('names a silent page with its service, once the time for a start is over', async () => {
+  const { tell, state, held, run } = probedMesh(1, (image) => (image === 'web:1' ? { status: 200 } : {}));
+  const EndpointSpec = { Ports: [{ TargetPort: 8080, PublishedPort: 8081 }] };
+  for (const Image of ['web:1', 'web:2']) {
+    tell(deploying('www', [spec('www_web', { Image }, { EndpointSpec })]));
+    await run(40);
+  }
+  expect.soft(frontPageDifferences(state(), held('www_web')!)).toEqual([]);
+  await run(120);
+  expect(frontPageDifferences(state(), held('www_web')!)).toEqual([
+    'GET / at port 8080 of www_web answered 200, and now answers nothing',
+  ]);
+});
+
 it.each([401, 403, 404])('names a recovery from %i only if it admits more visitors', async (status) => {
   const { tell, state, held, run } = probedMesh(1, (image) => ({ status: image === 'web:1' ? status : 200 }));
   for (const image of ['web:1', 'web:2']) {
