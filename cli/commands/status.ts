@@ -4,6 +4,7 @@ import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';
 import { groupProblems } from '../../protocol/base/formats/problem-groups.ts';
 import { shortList } from '../../protocol/base/text/few-of.ts';
+import { failsTrialWait } from '../../protocol/base/wait/trial.ts';
 import { outageLines } from '../../protocol/base/words/address-health.ts';
 import { deferredRemovalMessage } from '../../protocol/base/words/kept.ts';
 import { EXIT } from '../base/failure.ts';
@@ -88,7 +89,8 @@ async function status(
     ? await statusAfterTrial(context, stack)
     : await context.call('GET /status', { query: { stack } });
   show(context, answer, (data) => drawStatus(data, all, context.style));
-  return answer.data.isWell ? EXIT.done : EXIT.failed;
+  const hasFailed = wait ? failsTrialWait(answer.data) : !answer.data.isWell;
+  return hasFailed ? EXIT.failed : EXIT.done;
 }
 
 export const examples: CommandModule['examples'] = [
