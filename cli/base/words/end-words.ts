@@ -92,7 +92,7 @@ const dataFixes = ({ outcome, isDone }: ServiceProgress): Fix[][] =>
  * Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command.
  */
 function fixesFor(standing: ServiceProgress): Fix[] {
-  const { name, outcome, isReplaced, heldBackBy } = standing;
+  const { name, outcome, isReplaced, heldBackBy, wentBack } = standing;
   // `heldBackAdvice` has one command for all updates that are held back.
   if (isReplaced || heldBackBy || dataFixes(standing).length > 0) return [];
   const problems = outcome?.problems ?? [];
@@ -100,7 +100,7 @@ function fixesFor(standing: ServiceProgress): Fix[] {
     problems.find(({ rollback }) => rollback) ??
     standing.problems.find(({ fixes }) => fixes?.some(fixHasCommand));
   if (problem?.fixes) return problem.fixes;
-  if (outcome?.rollback) return [rollbackFix(outcome.rollback)];
+  if (outcome?.rollback && !wentBack) return [rollbackFix(outcome.rollback)];
   // If no problem names a fix, a rollback still ends the update.
   if (problems.some(({ fixes }) => fixes) || !isResumable(standing)) return [];
   return [rollbackFix({ type: 'service', name })];
@@ -256,8 +256,9 @@ function resumeAdvice(paused: readonly ServiceProgress[]): string {
 }
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
-function leftRunningAdvice({ name, isCheckRefused }: TaskInfo): string {
+function leftRunningAdvice({ name, isCheckRefused, failsRequests }: TaskInfo): string {
   const other = `check \`${shoalCommand('logs', name)}\``;
+  if (failsRequests) return `${name} is running, but fails requests: ${other}`;
   if (isCheckRefused)
     return `${name} is running, but refuses the request of its check: correct the check and deploy again, or ${other}`;
   return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;
