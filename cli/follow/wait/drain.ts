@@ -8,6 +8,7 @@ import type {
   DrainResult,
   MoveProgressLine,
 } from '../../../protocol/base/contract/moves.ts';
+import type { RestartedTask } from '../../../protocol/base/contract/sessions.ts';
 import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import {
@@ -25,21 +26,28 @@ import { watchMoves } from '../moving.ts';
 import { showOperation } from '../operation.ts';
 import { detachable } from './detachable.ts';
 import { orSilence } from './look.ts';
+import { tellRestart, untilRestarted } from './restarted.ts';
 import type { WaitOptions } from './settle.ts';
 
 export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number; yes?: boolean };
 
-/** Ctrl-C cancels the data moves. Once the host is drained, Ctrl-C only ends the wait. */
+/**
+ * Ctrl-C cancels the data moves. Once the host is drained, Ctrl-C only ends the wait. With the default timeout,
+ * the moved tasks get as long as after `volume move`.
+ */
 export async function drain(
   context: Context,
   host: string,
   { withData = false, timeout, detach = false, bwlimit, yes = false }: DrainOptions,
+  isDefaultTimeout = false,
 ): Promise<number> {
   const body = { withData, timeoutMs: detach ? 0 : timeout, bytesPerSecond: bwlimit };
   const moves = watchMoves(context);
   let drained: ApiEnvelope<HostInfo> | undefined;
   let since = 0;
-  const noteDrained = (answer: ApiEnvelope<HostInfo>): void => {
+  let moved: RestartedTask[] = [];
+  const noteDrained = ({ drained: answer, restarting = [] }: DrainedLine): void => {
+    moved = restarting;
     drained = answer;
     since = performance.now();
     if (!context.json || detach)
@@ -55,7 +63,7 @@ export async function drain(
     return showOperation<DrainResult, MoveProgressLine | DrainedLine>(context, lines, {
       cancels: () => withData && !drained,
       onCancel: moves.onCancel,
-      onLine: (line) => ('drained' in line ? noteDrained(line.drained) : moves.onLine(line)),
+      onLine: (line) => ('drained' in line ? noteDrained(line) : moves.onLine(line)),
     });
   };
   try {
@@ -67,18 +75,24 @@ export async function drain(
   data ??= await watchDrain(context, drained!.data, since, timeout);
   const { converged, tasks, waitedMs } = data;
   const { name } = data.host;
+  const limitMs = isDefaultTimeout ? undefined : Math.max(0, timeout - waitedMs);
+  const restart = converged && moved.length > 0 ? await untilRestarted(context, moved, limitMs) : null;
+  const isUp = restart?.isDone ?? converged;
   const isOut = !converged || (await orSilence(untilOutOfDns(context, name))).answer;
   if (isOut === null)
     context.tell(`warning: the agent is unreachable, so a DNS zone may still point to ${name}`);
-  if (context.json) sayJson(context, { ...drained, converged, tasks });
-  else if (converged) context.say(context.style.good(`${name} has no tasks left`));
-  else {
+  if (context.json) sayJson(context, { ...drained, converged: isUp, tasks: restart?.late ?? tasks });
+  else if (converged) {
+    if (restart)
+      tellRestart(context, restart, moved.length, `${name} is drained, but not all moved tasks are running`);
+    if (isUp) context.say(context.style.good(`${name} has no tasks left`));
+  } else {
     const more = tasks[0] ? `: \`${shoalCommand('why', tasks[0].name)}\` shows the reason` : '';
     context.tell(
       `shoal: ${name} is not empty after ${durationText(waitedMs)}: ${describeDrainRemainder(data)}${more}`,
     );
   }
-  return converged && isOut !== false ? EXIT.done : EXIT.failed;
+  return isUp && isOut !== false ? EXIT.done : EXIT.failed;
 }
 
 const POLL_MS = 250;

@@ -9,6 +9,7 @@ import type {
   DrainResult,
   MoveProgressLine,
 } from '../../../../protocol/base/contract/moves.ts';
+import type { RestartedTask } from '../../../../protocol/base/contract/sessions.ts';
 import { failure } from '../../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
@@ -37,6 +38,7 @@ import { delay } from '../../../base/waiting.ts';
 import type { OnProgress } from '../../../between/operations/operation.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import { askWhatIf, type WhatIfContext } from '../../../data/standby/whatif.ts';
+import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
 import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
@@ -86,6 +88,7 @@ export function beginHostDrain(
         : failure('TIMED_OUT', `${name} is not empty yet: ${describeDrainRemainder(data)}`),
     async run(report, cancelled) {
       await requireDrainConsent(request, id, withData);
+      const restarting = withData ? readState(request, (state) => tasksWithDataOn(state, id)) : [];
       if (withData)
         await prefixed(
           `${name} was not drained`,
@@ -98,7 +101,7 @@ export function beginHostDrain(
         host: id,
         availability: 'drain',
       });
-      report({ drained: withFreshness(request, answer) });
+      report({ drained: withFreshness(request, answer), ...(withData && { restarting }) });
       for (const message of readState(request, (state) => describePinnedTasks(state, host)))
         report({ message });
       const { warnings } = await offlineDomainWarnings(memberOf(request), [id]);
@@ -114,6 +117,12 @@ export function beginHostDrain(
       return { ...answer, data: { host: answer.data, ...end } };
     },
   };
+}
+
+/** Leaves out the tasks that did not work before the drain either. */
+function tasksWithDataOn(state: State, host: HostId): RestartedTask[] {
+  const volumes = volumesUsedOn(listVolumes(state), host).map(({ name }) => name);
+  return tasksFollowingVolumes(state, volumes).filter(({ containerId }) => containerId !== null);
 }
 
 const describePinnedTasks = (state: State, host: HostInfo): string[] =>
