@@ -12,7 +12,12 @@ import {
   isListedUnderOriginal,
   otherCopyCount,
 } from '../../protocol/base/words/volume-copies.ts';
-import { describeVolumeCopy, longPauseWarning, standbyLines } from '../../protocol/base/words/volume-info.ts';
+import {
+  describeVolumeCopy,
+  longPauseWarning,
+  newestBackupOf,
+  standbyLines,
+} from '../../protocol/base/words/volume-info.ts';
 import { since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -73,9 +78,7 @@ const isIdlePath = ({ name, services, copies, standby, partialMoves = [] }: Volu
   copies[0]?.state === 'alive';
 
 function backupCell({ name }: VolumeInfo, backups: readonly BackupInfo[], { style }: Context): Cell {
-  const [backup] = backups
-    .filter(({ volumes }) => volumes.includes(name))
-    .sort((a, b) => (b.last?.at ?? '').localeCompare(a.last?.at ?? ''));
+  const backup = newestBackupOf(name, backups);
   if (!backup?.last) return backup ? 'none yet' : '';
   const age = `${since(backup.last.at)} old`;
   return backup.state === 'late' ? { text: `${age}, late`, paint: style.bad } : age;

@@ -141,6 +141,8 @@ export interface BackupInfo {
   /** the volumes that a backup would hold now, and the others with the reason */
   volumes: string[];
   leftOut: { name: string; why: string }[];
+  /** those of `volumes` that are younger than the last success */
+  unsaved?: string[];
   /**
    * new: none was due yet; failed: the last try has failed; late: the last success is too old, which is an
    * alert

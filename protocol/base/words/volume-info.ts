@@ -1,5 +1,6 @@
 /** Describes the copies of a volume. */
 
+import type { BackupInfo } from '../contract/backups.ts';
 import type {
   StandbyListRow,
   VolumeCopy,
@@ -112,3 +113,10 @@ export const describeVolumeCopy = (volume: VolumeInfo, copy: VolumeCopy): string
   ];
   return parts.filter((part) => part !== '').join(', ');
 };
+
+/** Returns the volume's newest backup. One that is older than the volume has no `last`. */
+export const newestBackupOf = (volume: string, backups: readonly BackupInfo[]): BackupInfo | undefined =>
+  backups
+    .filter(({ volumes }) => volumes.includes(volume))
+    .map((one) => (one.unsaved?.includes(volume) ? { ...one, last: null } : one))
+    .sort((a, b) => (b.last?.at ?? '').localeCompare(a.last?.at ?? ''))[0];

@@ -6,6 +6,7 @@ import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import { backupPlanId } from '../../model/services/backups.ts';
+import { dataCreatedAt } from '../../model/volumes/home.ts';
 import { backupContents } from './contents.ts';
 import { type BackupPlan, backsUpBeforeRelease } from './plans.ts';
 import { repositoryTestStatus } from './repository-test.ts';
@@ -54,6 +55,8 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
   const held = whyBackupsPaused(state, to);
   const error = trial.error ?? standing.error ?? backupGapError(standing);
   const kept = keptBackups(state, plan);
+  const savedAt = last ? Math.max(last.at, backups[0]?.dataAt ?? 0) : Number.POSITIVE_INFINITY;
+  const unsaved = volumes.flatMap((one) => ((dataCreatedAt(state, one.name) ?? 0) > savedAt ? one.name : []));
   return {
     name,
     kind,
@@ -67,6 +70,7 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
     ...(kind === 'stack' && backsUpBeforeRelease(plan) && { beforeRelease: true }),
     volumes: volumes.map((one) => one.name),
     leftOut,
+    ...(unsaved.length > 0 && { unsaved }),
     state: stateOf({ ...standing, error }),
     error: held ?? error,
     next: Number.isFinite(next) && held === null ? isoText(next) : null,

@@ -32,7 +32,7 @@ const VOLUMES = [
 async function list(...flags: string[]): Promise<string[]> {
   const agent = await startFakeAgent({
     'GET /volumes': () => VOLUMES,
-    'GET /backups': () => [{ volumes: ['rows'], last: { at }, state: 'ok' }],
+    'GET /backups': () => [{ volumes: ['rows', 'files'], unsaved: ['files'], last: { at }, state: 'ok' }],
   });
   onTestFinished(agent.close);
   const { out } = await shoal(['volume', 'ls', ...flags], { socket: agent.socket });
@@ -43,7 +43,7 @@ it('has one row for each volume, with its standby, its backup and the count of o
   expect((await list()).filter((line) => !line.startsWith('answered by'))).toEqual([
     expect.stringMatching(/^VOLUME +HOST +SERVICE +STANDBY +BACKUP +OTHER COPIES +STATE$/),
     expect.stringMatching(/^rows +h1 +db +h2, \S+ \w+ old +\S+ \w+ old +3\b/),
-    expect.stringMatching(/^files +h5 +db +- +- +1 +host failed$/),
+    expect.stringMatching(/^files +h5 +db +- +none yet +1 +host failed$/),
   ]);
 });
 

@@ -1,5 +1,6 @@
 /** A backup has the written anonymous volumes, and fails if it must leave data out (rules D19, G2). */
 import { expect, it } from 'vitest';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
@@ -191,4 +192,20 @@ it('the written volume of a global service is a gap in the backup, unless it is 
   expect(gaps()).toEqual([expect.stringContaining('s_store has different data on each host')]);
   await mesh.order('POST /backups', { repository: from, exclude: ['s_store:/store'] });
   expect(gaps()).toEqual([]);
+});
+
+it('a volume that is younger than the last backup is not saved yet, unlike one that has moved since', async () => {
+  const db = service('s_db', 'v1', ['s_db']);
+  const mesh = await newMesh(2);
+  const unsaved = async () =>
+    (await mesh.order<BackupInfo>('GET /backups/:name', undefined, { name: 's' })).unsaved;
+  await mesh.order('POST /backups', { repository: from });
+  await mesh.deploy('s', [db]);
+  await mesh.backUp('s');
+  await mesh.order('POST /volumes/:volume/move', {}, { volume: 's_db' });
+  await mesh.deploy('s', [db, store()]);
+  await write(mesh, 'rows');
+  expect(await unsaved()).toEqual([expect.not.stringContaining('s_db')]);
+  await mesh.backUp('s');
+  expect(await unsaved()).toBeUndefined();
 });

@@ -1,7 +1,9 @@
 /** What protects a volume: its backups, and how it fails over. */
+
 import type { BackupInfo } from '../../../../../protocol/base/contract/backups.ts';
 import type { Risk } from '../../../../../protocol/base/contract/status.ts';
 import type { StandbyCopy, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import { newestBackupOf } from '../../../../../protocol/base/words/volume-info.ts';
 import { Age, now, State, useCall } from '../../parts/index.ts';
 
 /** The stream of the state has neither backups nor risks. */
@@ -25,9 +27,7 @@ export function useProtection(): (volume: VolumeInfo) => Protection | null {
   const { data: status } = useCall('GET /status', { query: {} }, [round]);
   return ({ name, unnamed }) => {
     if (!backups || !status) return null;
-    const [backup] = backups
-      .filter(({ volumes }) => volumes.includes(name))
-      .sort((a, b) => (b.last?.at ?? '').localeCompare(a.last?.at ?? ''));
+    const backup = newestBackupOf(name, backups);
     const subject = unnamed?.isDatabase ? unnamed.task : name;
     return { backup, risks: status.risks.filter(({ subjects }) => subjects.includes(subject)) };
   };
