@@ -376,8 +376,13 @@ export type EngineEvent =
   | { event: 'inventory'; containers: ObservedContainer[] }
   | { event: 'pulled'; image: string }
   | { event: 'pullFailed'; image: string; reason: string }
-  /** `missing`: the requirements that this host lacks, as far as its engine can tell */
-  | { event: 'looked'; requirements: HostRequirement[]; missing: HostRequirement[] }
+  /** `missing`: the requirements that this host lacks, as far as its engine can tell; `empty`: empty folders */
+  | {
+      event: 'looked';
+      requirements: HostRequirement[];
+      missing: HostRequirement[];
+      empty?: HostRequirement[];
+    }
   | { event: 'started'; container: ObservedContainer }
   /** `isBlocked`: its volumes are not ready, as while another writer runs, which is no failure of the task */
   | { event: 'startFailed'; claim: ClaimId; reason: string; isBlocked?: boolean }

@@ -61,7 +61,11 @@ function fence(engine: EngineModel, driver: Driver, name: string, isFrozen: bool
   });
 }
 
-const look = ({ lacks, images }: EngineModel, driver: Driver, requirements: HostRequirement[]): void =>
+const look = (
+  { lacks, emptyFolders, images }: EngineModel,
+  driver: Driver,
+  requirements: HostRequirement[],
+): void =>
   driver.report({
     event: 'looked',
     requirements,
@@ -70,6 +74,7 @@ const look = ({ lacks, images }: EngineModel, driver: Driver, requirements: Host
         ? !images.has(requirement.slice('image:'.length))
         : lacks.has(requirement),
     ),
+    empty: requirements.filter((requirement) => emptyFolders.has(requirement)),
   });
 
 function pull(engine: EngineModel, driver: Driver, image: string): void {

@@ -142,6 +142,8 @@ export interface EngineModel {
   overlaps: { volume: string; started: ContainerPlan; other: ContainerPlan }[];
   /** host requirements that this host does not meet */
   lacks: Set<HostRequirement>;
+  /** required paths that are empty folders on this host */
+  emptyFolders: Set<HostRequirement>;
   /** the inodes of project paths; null: the path is deleted */
   inodes: Map<string, string | null>;
   /** names of containers that are being started or stopped */
@@ -220,6 +222,7 @@ export const createEngine = (
   spare: new Set(),
   overlaps: [],
   lacks: new Set(),
+  emptyFolders: new Set(),
   inodes: new Map(),
   busy: new Map(),
   foreign: new Map(),

@@ -12,7 +12,7 @@ import { createBackoff, delay } from '../../base/waiting.ts';
 import { StartBlocked } from './contract.ts';
 import { createKeyedQueue, type KeyedQueue } from './keyed-queue.ts';
 import type { EngineEventReporter } from './reporter.ts';
-import { type EngineTraits, requirementChecker } from './requirements.ts';
+import { type EngineTraits, emptyFolderFinder, requirementChecker } from './requirements.ts';
 import type { EngineTiming } from './timing.ts';
 
 export type StopOp = Omit<Extract<EngineOp, { op: 'stop' }>, 'op'>;
@@ -83,6 +83,7 @@ interface OperationContext {
   pulls: Semaphore;
   pulling: Set<string>;
   missingOf: ReturnType<typeof requirementChecker>;
+  emptyOf: ReturnType<typeof emptyFolderFinder>;
   /** a list has failed and is being repeated */
   isListingAgain: boolean;
   /**
@@ -122,6 +123,7 @@ export function createEngineOpRunner(
     pulls: semaphore(PULLS.width, PULLS.releaseAfterMs),
     pulling: new Set(),
     missingOf: requirementChecker(undefined, (image) => hasImage(driver, image)),
+    emptyOf: emptyFolderFinder(),
     isListingAgain: false,
     observing: new Map(),
     latest: new Map(),
@@ -192,7 +194,9 @@ const lacks = async (
  */
 const look = (context: OperationContext, requirements: HostRequirement[]): Promise<void> =>
   context.byName.run(LOOKS, async () => {
-    context.events.tell({ event: 'looked', requirements, missing: await lacks(context, requirements) });
+    const missing = await lacks(context, requirements);
+    const empty = await context.emptyOf(requirements.filter((one) => !missing.includes(one)));
+    context.events.tell({ event: 'looked', requirements, missing, ...(empty.length > 0 && { empty }) });
   });
 /** Queue key for the checks of host requirements. No container can have this name. */
 const LOOKS = '/looks';

@@ -3,8 +3,10 @@
  * runtimes, platforms and images.
  */
 
-import { stat } from 'node:fs/promises';
+import { opendir, stat } from 'node:fs/promises';
 import type { HostRequirement } from '../../../protocol/base/engine.ts';
+import { isPlaceholderFile, MAX_EMPTY_FOLDER_ENTRIES } from '../../../protocol/base/formats/empty-folder.ts';
+import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import { emulatorNames, type OsAndArch, runsNatively } from '../../../protocol/base/formats/platform.ts';
 import { parseMountRequirement } from '../../../protocol/model/services/shared-folders.ts';
 import { isMountResponsive } from '../../base/system/mounts.ts';
@@ -53,6 +55,29 @@ async function isHere(
   // Without an engine the host takes no tasks. The check runs again once the engine is back.
   if (traits === null) return true;
   return kind === 'runtime' ? traits.runtimes.includes(name) : canRun(name, traits, exists);
+}
+
+/** Returns a function that lists the required paths which are empty folders. A system path is each host's own. */
+export function emptyFolderFinder() {
+  const look = unlessHanging((path) => hasFiles(path, { entries: 0 }).catch(() => true));
+  return async (requirements: readonly HostRequirement[]): Promise<HostRequirement[]> => {
+    const empty: HostRequirement[] = [];
+    for (const requirement of requirements.filter((one) => one.startsWith('path:'))) {
+      const path = requirement.slice('path:'.length);
+      if (!isSystemPath(path) && !(await look(path))) empty.push(requirement);
+    }
+    return empty;
+  };
+}
+
+/** Decides like `isEmptyFolder`, but a file server that hangs does not block the agent. Rejects for a file. */
+async function hasFiles(folder: string, seen: { entries: number }): Promise<boolean> {
+  for await (const entry of await opendir(folder)) {
+    if (++seen.entries > MAX_EMPTY_FOLDER_ENTRIES) return true;
+    if (isPlaceholderFile(entry.name)) continue;
+    if (!entry.isDirectory() || (await hasFiles(`${folder}/${entry.name}`, seen))) return true;
+  }
+  return false;
 }
 
 /** Timeout for checking one path. */

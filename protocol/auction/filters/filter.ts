@@ -36,6 +36,8 @@ export interface Candidate extends HostAttributes {
   handsOver?(slot: Slot): boolean;
   /** why the host cannot have the configs and secrets of this service, or null */
   filesMissing(service: string): string | null;
+  /** why the service would get an empty folder in place of its files, or null */
+  folderEmptied?(service: string): string | null;
   /** why the slot has to run on another host, with its group of co-located tasks; or null */
   leaderElsewhere(slot: Slot): string | null;
   /** capacity that the host's tasks reserve, by slot */

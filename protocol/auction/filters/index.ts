@@ -17,12 +17,13 @@ import { globalSlotFilter } from './own-host.ts';
 import { backOffFilter } from './pause.ts';
 import { portsFilter } from './ports.ts';
 import { maxReplicasFilter } from './replicas.ts';
-import { requirementsFilter } from './requirements.ts';
+import { emptyFolderFilter, requirementsFilter } from './requirements.ts';
 import { capacityFilter } from './room.ts';
 import { siteFilter } from './site.ts';
 
 const PERMANENT = [constraintFilter, requirementsFilter, coresFilter];
 const TEMPORARY = [
+  emptyFolderFilter,
   configAndSecretFilter,
   availabilityFilter,
   engineFilter,
@@ -77,7 +78,7 @@ function refuseFollowers(host: Candidate, item: TaskRequest, ignored: readonly s
   const coming = followers.filter(({ slot }) => !host.slots.has(slot));
   for (const one of followers) {
     const filters: PlacementFilter[] = item.required?.includes(one)
-      ? [...PERMANENT, configAndSecretFilter]
+      ? [...PERMANENT, emptyFolderFilter, configAndSecretFilter]
       : [];
     if (coming.includes(one)) filters.push(constraintFilter, coresFilter, portsFilter);
     const asked = filters.filter(({ name }) => !ignored.includes(name));

@@ -12,6 +12,12 @@ export const requirementsFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {
   },
 };
 
+/** Refuses a host that has an empty folder in place of the task's files (rule D25). */
+export const emptyFolderFilter: PlacementFilter = {
+  name: requirementsFilter.name,
+  refuse: (candidate, { service }) => candidate.folderEmptied?.(service) ?? null,
+};
+
 const noneOf = (requirement: HostRequirement): string =>
   `no ${inWords(requirement).replace(/^(the|an?) /, '')}`;
 

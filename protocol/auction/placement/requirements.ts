@@ -33,9 +33,9 @@ function look(state: State, requirements: HostRequirement[]): void {
 
 export function onRequirementsChecked(
   state: State,
-  { requirements, missing }: Extract<EngineEvent, { event: 'looked' }>,
+  { requirements, missing, empty: found = [] }: Extract<EngineEvent, { event: 'looked' }>,
 ): void {
-  const { known, asked } = state.local.requirements;
+  const { known, empty, asked } = state.local.requirements;
   for (const requirement of requirements) {
     asked.delete(requirement);
     const isHere = !missing.includes(requirement);
@@ -43,7 +43,10 @@ export function onRequirementsChecked(
       reportImagePresence(state, requirement.slice('image:'.length), isHere);
       continue;
     }
-    if (known.get(requirement) === isHere) continue;
+    const isEmpty = found.includes(requirement);
+    if (known.get(requirement) === isHere && empty.has(requirement) === isEmpty) continue;
+    if (isEmpty) empty.add(requirement);
+    else empty.delete(requirement);
     known.set(requirement, isHere);
     // Evaluate all services again, since those that waited for this answer may be marked as idle.
     state.atRest.clear();
@@ -67,13 +70,14 @@ function requirementsInUse(state: State, service: Service): HostRequirement[] {
  */
 export function recheckRequirements(state: State): void {
   const { local, now } = state;
-  const { known, asked } = local.requirements;
+  const { known, empty, asked } = local.requirements;
   if (now < local.requirements.lookAt || known.size === 0 || asked.size > 0) return;
   local.requirements.lookAt = now + state.config.tunables.lookAgainMs;
   const wanted = new Set(
     [...state.services.values()].flatMap((service) => requirementsInUse(state, service)),
   );
   for (const requirement of known.keys()) if (!wanted.has(requirement)) known.delete(requirement);
+  for (const requirement of empty) if (!wanted.has(requirement)) empty.delete(requirement);
   publishHost(state);
   look(state, [...wanted]);
 }

@@ -14,7 +14,7 @@ const PLACEHOLDER =
 export const isPlaceholderFile = (name: string): boolean => PLACEHOLDER.test(name);
 
 /** A folder with more entries counts as filled, so that the search ends soon. */
-const MAX_ENTRIES = 100;
+export const MAX_EMPTY_FOLDER_ENTRIES = 100;
 
 /**
  * True if the folder has only placeholders and empty folders. False for a file, and for a folder that cannot
@@ -26,7 +26,7 @@ export function isEmptyFolder(path: string, open: Open): boolean {
     const dir = open(folder);
     try {
       for (let entry = dir.readSync(); entry; entry = dir.readSync()) {
-        if (++entries > MAX_ENTRIES) return false;
+        if (++entries > MAX_EMPTY_FOLDER_ENTRIES) return false;
         if (isPlaceholderFile(entry.name)) continue;
         if (!entry.isDirectory() || !isEmpty(`${folder}/${entry.name}`)) return false;
       }

@@ -1,10 +1,17 @@
 /** The rows that this host writes about itself: certificate and host record. */
 
+import type { HostRequirement } from '../../base/engine.ts';
+import { isSystemPath } from '../../base/formats/folder.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isReleased } from '../../rows/records/claim.ts';
-import { type HostBody, MAX_REPORTED_LINKS, truncateRequirements } from '../../rows/records/host.ts';
+import {
+  type HostBody,
+  MAX_FOLDERS_LENGTH,
+  MAX_REPORTED_LINKS,
+  truncateRequirements,
+} from '../../rows/records/host.ts';
 import type { RecordBodies } from '../../rows/records/index.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import { bodyByOrigin, claimsOfOrigin, entriesOf } from '../../rows/records/table.ts';
@@ -85,6 +92,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     publicAddress: state.facts.publicAddress,
     noCallBack: state.facts.noCallBack,
     lacks: lacksOf(state),
+    emptyFolders: folderList([...state.local.requirements.empty]),
+    readFolders: folderList(readFoldersOf(state, held?.readFolders)),
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
     noOverlay: state.network.failure?.slice(0, 300),
     unlinked: state.gossip.unlinked.length > 0 ? state.gossip.unlinked : undefined,
@@ -127,6 +136,22 @@ function lacksOf({ local }: State): HostBody['lacks'] {
     .flatMap(([requirement, isHere]) => (isHere ? [] : requirement))
     .sort();
   return missing.length > 0 ? truncateRequirements(missing) : undefined;
+}
+
+const folderList = (paths: HostRequirement[]): HostRequirement[] | undefined =>
+  ifAny(truncateRequirements(paths.sort(), MAX_FOLDERS_LENGTH));
+
+/** A path stays listed after its task has ended, and through a reboot, for as long as it has files. */
+function readFoldersOf({ local, services }: State, held: readonly HostRequirement[] = []): HostRequirement[] {
+  const { known, empty } = local.requirements;
+  if (known.size + held.length === 0) return [];
+  const mounted = [...local.work.values()]
+    .flatMap(({ slot }) => services.get(slotService(slot))?.requirements ?? [])
+    .filter((one) => known.get(one) && one.startsWith('path:') && !isSystemPath(one.slice('path:'.length)));
+  const isWanted = (one: HostRequirement): boolean =>
+    [...services.values()].some(({ requirements }) => requirements.includes(one));
+  const kept = held.filter((one) => known.get(one) ?? (services.size === 0 || isWanted(one)));
+  return [...new Set([...kept, ...mounted])].filter((one) => !empty.has(one));
 }
 
 /**

@@ -186,8 +186,13 @@ export interface LocalState {
   harmedByCheck: Set<string>;
   /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
   failures: Map<ClaimId, ClaimFailures>;
-  /** host requirements of services: which are met here, which checks are pending, and when to check again */
-  requirements: { known: Map<HostRequirement, boolean>; asked: Set<HostRequirement>; lookAt: Millis };
+  /** host requirements of services: which are met here, which are empty folders, which checks are pending, and when to check again */
+  requirements: {
+    known: Map<HostRequirement, boolean>;
+    empty: Set<HostRequirement>;
+    asked: Set<HostRequirement>;
+    lookAt: Millis;
+  };
   usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[]; dataDisks?: DataDisk[] | undefined };
   strain: StrainWatch;
   steadyLoad: SteadyLoadWatch;
@@ -246,7 +251,7 @@ export const createLocalState = (): LocalState => ({
   killed: new Set(),
   harmedByCheck: new Set(),
   failures: new Map(),
-  requirements: { known: new Map(), asked: new Set(), lookAt: 0 },
+  requirements: { known: new Map(), empty: new Set(), asked: new Set(), lookAt: 0 },
   usage: { cpuMille: 0, memoryMille: 0, disks: [] },
   strain: createStrainWatch(),
   steadyLoad: { trends: new Map() },

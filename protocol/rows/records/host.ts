@@ -14,16 +14,21 @@ export const MAX_AGENT_START_COUNT = 4_000_000_000;
 const MAX_LACKS = 500;
 /** The missing requirements may take up this many characters in the record. */
 const MAX_LACKS_LENGTH = 16_000;
+/** The same for each list of folders. */
+export const MAX_FOLDERS_LENGTH = 4_000;
 
 /**
  * Cuts the list of missing requirements to what fits into the record. For a requirement that was cut, the
  * host refuses a task only after it has won the slot.
  */
-export function truncateRequirements(requirements: HostRequirement[]): HostRequirement[] {
+export function truncateRequirements(
+  requirements: HostRequirement[],
+  maxLength = MAX_LACKS_LENGTH,
+): HostRequirement[] {
   let length = 0;
   return requirements.slice(0, MAX_LACKS).filter((one) => {
     length += one.length;
-    return length <= MAX_LACKS_LENGTH;
+    return length <= maxLength;
   });
 }
 
@@ -161,6 +166,9 @@ const parse = object({
    * requirements of services, such as files and devices, that this host lacks (`placement/requirements.ts`)
    */
   lacks: optional(list(requirement, MAX_LACKS)),
+  /** required paths that are empty folders here, and those with files that a task has mounted here (rule D25) */
+  emptyFolders: optional(list(requirement, MAX_LACKS)),
+  readFolders: optional(list(requirement, MAX_LACKS)),
   /**
    * one line for each port of a service that this host cannot open, since another program has it (rule E1)
    */

@@ -168,9 +168,16 @@ function ownBackupFix(state: State, volume: string): Fix {
  */
 function homeFix(state: State, volume: string, home: HostId): Fix | null {
   if (isHostGone(state, home)) return rejoinedHostFix(state, volume, home);
+  return (
+    hostReturnFix(state, home) ??
+    fixWithoutCommand(`bring the files of ${volume} back on ${hostName(state, home)}`)
+  );
+}
+
+/** Null if the host is neither away nor drained. */
+export function hostReturnFix(state: State, home: HostId): Fix | null {
   if (!liveHosts(state).includes(home)) return bringHostBackFix(state, home);
-  if (!isDrained(state, home))
-    return fixWithoutCommand(`bring the files of ${volume} back on ${hostName(state, home)}`);
+  if (!isDrained(state, home)) return null;
   return {
     command: shoalCommand('host', 'activate', hostArgument(state, home)),
     does: `lets ${hostName(state, home)} run tasks again`,

@@ -1,18 +1,12 @@
 /** A service runs fewer tasks than it should. */
 
-import { hostNeedsOf, staticHostFacts } from '../../auction/filters/feasible.ts';
-import type { Fix } from '../../base/contract/problems.ts';
 import type { TaskInfo } from '../../base/contract/services.ts';
-import { isSystemPath } from '../../base/formats/folder.ts';
-import { type Slot, slotOf } from '../../base/slot.ts';
+import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
-import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { readOnlyBindsOf } from '../../model/services/read-folders.ts';
 import { volumeToFailOver } from '../../model/volumes/standbys.ts';
-import { singleSlotForecast } from '../queries/open-task.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failoverFixes } from './data-fixes.ts';
 import {
@@ -22,31 +16,8 @@ import {
   severityOf,
   taskStateText,
 } from './finding.ts';
+import { folderFixes } from './folder-fixes.ts';
 import { isTaskLate, missingTasks } from './late.ts';
-
-/**
- * For a host that lacks only sources of read-only bind mounts, which Compose would have created. Null while a
- * host is away, since that one may have the files.
- */
-function folderFixes(state: State, service: Service, slot: Slot): [Fix, Fix] | null {
-  const { requirements } = hostNeedsOf(service, [service]);
-  const folders = readOnlyBindsOf(service.spec).flatMap(({ Source }) => (isSystemPath(Source) ? [] : Source));
-  const forecast = folders.length > 0 && singleSlotForecast(state, service)(slot);
-  if (!forecast || forecast.expected !== null) return null;
-  if (!isGlobal(service.spec) && forecast.refused.length < presentHosts(state).length) return null;
-  for (const { host, filter } of forecast.refused) {
-    const missing = requirements.filter((one) => staticHostFacts(state, host).lacks.includes(one));
-    const paths = [...new Set(folders)].filter((path) => missing.includes(`path:${path}`));
-    if (filter !== 'things' || paths.length === 0 || paths.length < missing.length) continue;
-    const [name, command] = [hostName(state, host), `mkdir -p ${paths.map(shellQuote).join(' ')}`];
-    const created = paths.length === 1 ? 'an empty folder' : 'empty folders';
-    return [
-      { command, does: `creates ${created}, if you run it as root on ${name}`, loses: null },
-      fixWithoutCommand(`if the service needs files there, copy or mount them on ${name}`),
-    ];
-  }
-  return null;
-}
 
 /**
  * The host of its data may be alive and yet unable to run the task, as with a full disk. A standby is then a
@@ -57,7 +28,7 @@ function missingFixes(state: State, service: Service, { hostId, slot }: TaskInfo
   if (hostId !== null) return [cure];
   const open = slotOf(service.id, slot);
   const copied = volumeToFailOver(state, open);
-  const [first, ...others] = folderFixes(state, service, open) ?? [cure];
+  const [first = cure, ...others] = folderFixes(state, service, open);
   return [first, ...others, ...(copied === undefined ? [] : failoverFixes(state, copied))];
 }
 

@@ -1,5 +1,8 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { requirementChecker } from '../../../agent/drivers/engine/requirements.ts';
+import { emptyFolderFinder, requirementChecker } from '../../../agent/drivers/engine/requirements.ts';
 import { hostRequirementsOf } from '../../../protocol/model/services/options/index.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 
@@ -44,3 +47,12 @@ it.each([
     expect(missing).toEqual(lack === undefined ? [] : [lack]);
   },
 );
+
+it('a folder with only placeholders is empty, and a file is not', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'shoal-folders-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const folder of ['clone/films', 'media/films']) mkdirSync(join(root, folder), { recursive: true });
+  for (const file of ['clone/.gitkeep', 'media/films/one', 'file']) writeFileSync(join(root, file), '');
+  const paths = ['clone', 'media', 'file'].map((name) => `path:${join(root, name)}` as const);
+  expect(await emptyFolderFinder()([...paths, 'gpu:any'])).toEqual([paths[0]]);
+});

@@ -82,7 +82,7 @@ it.each([
   deploy(mesh, hostOf(mesh, 1), reading(mounts));
   runFor(mesh, 70_000);
   const [problem] = listProblems(stateOf(hostOf(mesh, 1)));
-  expect(problem?.fixes?.[0]?.command).toBe(expected);
+  expect(problem?.fixes?.at(-1)?.command).toBe(expected);
 });
 
 it('the data of a task begins on a host that has what the task needs', () => {
