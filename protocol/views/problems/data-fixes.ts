@@ -3,6 +3,7 @@
  * volume last (rules D20, U16).
  */
 
+import { tasksMovingWith, whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
 import { jointlySyncedSet } from '../../auction/standby/together.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
@@ -28,8 +29,9 @@ import {
   rejoinedHostFix,
 } from '../../model/volumes/advice.ts';
 import type { AnonymousVolumeRecord } from '../../model/volumes/anonymous.ts';
+import { volumesApart } from '../../model/volumes/apart.ts';
 import { failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
-import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
+import { copyHostsOf, homesOnOtherHosts, mayCopyHaveDiverged, volumeHome } from '../../model/volumes/home.ts';
 import { isOnEachHost } from '../../model/volumes/known.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
 import { anonymousUseOf, volumeLabel } from '../../model/volumes/of-slot.ts';
@@ -269,4 +271,41 @@ export function recoveryAdvice(state: State, volume: string): Advice {
   const { fixes, notes } = lostVolumeAdvice(state, volume);
   if (back) return { fixes: [back, ...fixes], notes: [...ofStandby, ...notes] };
   return { fixes, notes: [uselessText(state, home), ...ofStandby, ...notes] };
+}
+
+/**
+ * Offers each host that could get all volumes of a task whose volumes are apart. A move loses nothing, but
+ * does not replace a copy that may have writes of its own (rule D20).
+ */
+export function joinVolumesFixes(state: State, slot: Slot): Fix[] {
+  const all = volumesApart(state, slot);
+  const fixes = [...new Set(all.map(({ home }) => home))].flatMap((host): Fix[] => {
+    const others = all.flatMap(({ volume, home }) => (home === host ? [] : volume));
+    const [volume = ''] = others;
+    if (whyCannotRunVolumeTasks(state, host, tasksMovingWith(state, volume), others) !== null) return [];
+    const [name, to, params] = [hostName(state, host), hostArgument(state, host), { volume }];
+    if (!others.some((one) => mayCopyHaveDiverged(state, one, host)))
+      return [
+        {
+          command: shoalCommand('volume', 'move', volume, '--to', to),
+          does: `moves ${volumeLabel(state, volume)} to ${name}`,
+          loses: null,
+          request: { route: 'POST /volumes/:volume/move', params, body: { to: host } },
+        },
+      ];
+    if (!others.every((one) => copyHostsOf(state, one).includes(host))) return [];
+    const labels = shortList(
+      others.map((one) => volumeLabel(state, one)),
+      3,
+    );
+    return [
+      {
+        command: shoalCommand('volume', 'use', volume, to),
+        does: `lets the task run on ${name}, with the copies there`,
+        loses: `the writes that other hosts have made to ${labels}`,
+        request: { route: 'POST /volumes/:volume/use', params, body: { host } },
+      },
+    ];
+  });
+  return fixes.sort((a, b) => Number(a.loses !== null) - Number(b.loses !== null));
 }

@@ -8,7 +8,7 @@ import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { failoverFixes } from './data-fixes.ts';
+import { failoverFixes, joinVolumesFixes } from './data-fixes.ts';
 import {
   type NonEmptyFixes,
   type ProblemCheck,
@@ -28,7 +28,7 @@ function missingFixes(state: State, service: Service, { hostId, slot }: TaskInfo
   if (hostId !== null) return [cure];
   const open = slotOf(service.id, slot);
   const copied = volumeToFailOver(state, open);
-  const [first = cure, ...others] = folderFixes(state, service, open);
+  const [first = cure, ...others] = [...joinVolumesFixes(state, open), ...folderFixes(state, service, open)];
   return [first, ...others, ...(copied === undefined ? [] : failoverFixes(state, copied))];
 }
 

@@ -22,6 +22,7 @@ import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { colocatedServices } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
 import { isHostGone } from '../../model/volumes/advice.ts';
+import { whyVolumesApart } from '../../model/volumes/apart.ts';
 import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { whyDataLost } from '../../model/volumes/lost.ts';
 import { lostVolumeOfTask } from '../../model/volumes/recoveries.ts';
@@ -150,6 +151,8 @@ function awaitedHost(
 ): string | undefined {
   const [{ host } = { host: '' }] = refused;
   const volume = lostVolumeOfTask(state, slot);
+  const apart = volume ? undefined : whyVolumesApart(state, slot);
+  if (apart) return apart;
   const home = volume ? volumeHome(state, volume) : homesOnOtherHosts(state, service, slot, host)[0];
   if (!home) return undefined;
   // A host that has joined again may have lost its labels too.

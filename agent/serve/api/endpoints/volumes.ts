@@ -29,6 +29,7 @@ import type { StandbyContext } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
 import { acceptReplacedFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type ReportedVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
+import { findCompanionCopies } from '../../../data/volumes/companions.ts';
 import { olderCopyNotes, refuseUnsafeVolumeRemoval } from '../../../data/volumes/remove.ts';
 import { refuseWhileRemovedWrites } from '../../../data/volumes/removed-writers.ts';
 import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
@@ -128,8 +129,12 @@ export const volumeEndpoints = {
         `${unfit}: choose another copy, or add --force and then change the service or that host`,
       );
     if (unfit) notes.push(unfit);
+    const { along, apart } = await findCompanionCopies(memberOf(request), volume, host, force);
     const chosen = { command: 'useVolume', volume, host, isThere, ...confirmationIn(request.query) } as const;
-    return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
+    return decide(request, { ...chosen, along, ...(isShared !== undefined && { isShared }) }, [
+      ...notes,
+      ...apart,
+    ]);
   },
   'POST /volumes/:volume/forget': (request) =>
     decide(request, {
@@ -197,10 +202,11 @@ async function decide(
   options: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
   notes: string[] = [],
 ): Promise<ApiAnswer<VolumeInfo & { notes: string[] }>> {
-  const goingBack = beforeChange(request, options.volume);
+  const along = (options.command === 'useVolume' && options.along) || [];
+  const goingBack = [options.volume, ...along].map((name) => beforeChange(request, name));
   const answer = await runAuthorizedCommand<null>(request, options);
   const volume = readState(request, (state) => volumeInfo(state, options.volume));
-  return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
+  return { ...answer, data: { ...volume, notes: [...notes, ...goingBack.flatMap((tell) => tell())] } };
 }
 
 /**

@@ -81,7 +81,9 @@ export function checkVolumeMove(
       'BAD_REQUEST',
       `${anonymous.path} of ${anonymous.task} is not known to hold data, so it needs no move`,
     );
-  const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
+  // A task's volumes may be apart, and then the move joins them.
+  const others = users.flatMap(({ names }) => names).filter((name) => volumeHome(state, name) !== to);
+  const volumes = [...new Set([volume, ...others])];
   const unproven = refuseFallbackData(state, volumes);
   if (unproven) return unproven;
   const bound = users

@@ -1,5 +1,6 @@
 /** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
 
+import { tasksMovingWith } from '../../../auction/placement/volume-users.ts';
 import { whyUnfitAsStandby } from '../../../auction/standby/choose.ts';
 import { recordLostJobWork } from '../../../auction/standby/older-data.ts';
 import { volumeSetOf } from '../../../auction/standby/sets.ts';
@@ -28,8 +29,9 @@ import {
   volumeHome,
   writeHome,
 } from '../../../model/volumes/home.ts';
+import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { giveUpLostVolume, lostHostName } from '../../../model/volumes/lost.ts';
-import { anonymousUseOf, isRemoteVolume } from '../../../model/volumes/of-slot.ts';
+import { anonymousUseOf, isRemoteVolume, volumeLabel } from '../../../model/volumes/of-slot.ts';
 import { copyCurrentUntil } from '../../../model/volumes/recoveries.ts';
 import { writeSavedSharing } from '../../../model/volumes/sharing.ts';
 import { failoverAdvice } from '../../../model/volumes/standbys.ts';
@@ -51,7 +53,7 @@ function refuseLeftVolume(state: State, volume: string): Failure | null {
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
 export function useVolumeCopy(
   state: State,
-  { volume, host: name, isThere, isShared, isImplied, dataAt, confirm }: CommandOf<'useVolume'>,
+  { volume, host: name, isThere, isShared, isImplied, dataAt, along = [], confirm }: CommandOf<'useVolume'>,
 ): Failure | null {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
@@ -70,16 +72,20 @@ export function useVolumeCopy(
       'UNREACHABLE',
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
-  const refusal = isImplied ? null : refuseUnconfirmed(switchQuestions(state, volume, host), confirm);
+  const volumes = [volume, ...along];
+  const questions = volumes.flatMap((one) => switchQuestions(state, one, host));
+  const refusal = isImplied ? null : refuseUnconfirmed(questions, confirm);
   if (refusal) return refusal;
-  if (!isImplied) closeAbandonedWrites(state, volume, host);
-  if (volumeHome(state, volume) !== host) {
-    closeFailoversOf(state, [volume]);
-    recordAbandonedCopy(state, volume, dataAt);
-    // A restore records the age of its data itself, and the age of an unrecorded copy is unknown.
-    if (!isImplied && holders(state, volume).includes(host)) noteSwitch(state, volume, host);
+  for (const one of volumes) {
+    if (!isImplied) closeAbandonedWrites(state, one, host);
+    if (volumeHome(state, one) !== host) {
+      closeFailoversOf(state, [one]);
+      recordAbandonedCopy(state, one, dataAt);
+      // A restore records the age of its data itself, and the age of an unrecorded copy is unknown.
+      if (!isImplied && holders(state, one).includes(host)) noteSwitch(state, one, host);
+    }
+    writeHome(state, one, host, true, { isByOperator: true });
   }
-  writeHome(state, volume, host, true, { isByOperator: true });
   if (isShared !== undefined) writeSavedSharing(state, volume, isShared);
   return null;
 }
@@ -92,13 +98,22 @@ export function reachableHome(state: State, volume: string): HostId | null {
   return ['alive', 'suspect', 'unknown'].includes(hostState(state, home)) ? home : null;
 }
 
+/**
+ * Lists the other volumes that the tasks of this one need on `host` (rule D32). A lost volume is left to a
+ * recovery, which knows its newest data.
+ */
+export const volumesNeededWith = (state: State, volume: string, host: HostId): string[] =>
+  [...new Set(tasksMovingWith(state, volume).flatMap(({ names }) => names))].filter(
+    (one) => one !== volume && !isOnEachHost(state, one) && (reachableHome(state, one) ?? host) !== host,
+  );
+
 function switchQuestions(state: State, volume: string, next: HostId): Finding[] {
   const home = reachableHome(state, volume);
   // All hosts find the same files on a file server.
   if (home === null || home === next || isRemoteVolume(state, volume)) return [];
   const [from, to] = [hostName(state, home), hostName(state, next)];
   const move = `\`${shoalCommand('volume', 'move', volume, '--to', hostArgument(state, next))}\``;
-  const text = `the data of ${volume} is on ${from}, and the copy on ${to} may lack its latest writes: ${move} takes them along`;
+  const text = `the data of ${volumeLabel(state, volume)} is on ${from}, and the copy on ${to} may lack its latest writes: ${move} takes them along`;
   return [question('older-data', { type: 'volume', name: volume }, text)];
 }
 
