@@ -2,12 +2,16 @@
 
 import { standbyInfoOf } from '../../auction/standby/info.ts';
 import type { VolumeInfo } from '../../base/contract/api.ts';
+import type { Failure } from '../../base/contract/errors.ts';
 import type { StandbyInfo } from '../../base/contract/standby.ts';
+import { failure } from '../../base/failures/errors.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import { failoverModeOf } from '../../base/formats/standby.ts';
 import type { State } from '../../base/state.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
+import { findService, isFailure, notFound } from '../../model/services/find.ts';
 import { anonymousDataOf } from '../../model/volumes/anonymous-data.ts';
 import { awaitsSetAside, type SetAsideVolume, setAsideVolumeNamed } from '../../model/volumes/aside.ts';
 import {
@@ -44,6 +48,24 @@ export const listVolumes = (state: State): VolumeInfo[] =>
   knownVolumeNames(state)
     .map((name) => volumeInfo(state, name))
     .filter(({ host, copies, lostOn }) => host !== null || copies.length > 0 || lostOn !== undefined);
+
+/** Names the volumes that a service's name, or the beginning of an anonymous volume's name, may mean. */
+export function noSuchVolume(state: State, name: string): Failure {
+  const all = listVolumes(state);
+  const service = findService(state, name);
+  const meant = all.filter((one) =>
+    isFailure(service) ? one.unnamed && one.name.startsWith(name) : one.usedBy.includes(service.name),
+  );
+  if (meant.length === 0)
+    return notFound(
+      'volume',
+      name,
+      all.map((one) => one.name),
+    );
+  const names = meant.map((one) => (one.unnamed ? `${one.name} (${one.unnamed.path})` : one.name));
+  const advice = isFailure(service) ? 'give its whole name' : 'that is a service, so name one of its volumes';
+  return failure('NOT_FOUND', `no such volume: ${name}: ${advice}: ${shortList(names, 5)}`);
+}
 
 export function volumeInfo(state: State, name: string): VolumeInfo {
   const users = servicesUsingVolume(state, name);

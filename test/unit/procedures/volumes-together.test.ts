@@ -95,3 +95,12 @@ it.each([0, 1])('fix %i for volumes that are apart lets the task run', async (at
   await mesh.order(route as 'POST /volumes/:volume/use', body as object, params);
   expect([...filesOn(first), ...filesOn(second)]).toHaveLength(2);
 });
+
+it("a move names the volumes behind a service's name, and behind the short name of an anonymous one", async () => {
+  const { mesh, second } = await gitea();
+  const anonymous = listVolumes(mesh.state()).find(({ unnamed }) => unnamed)!.name;
+  const move = (volume: string) =>
+    mesh.order('POST /volumes/:volume/move', { to: second.host.name }, { volume });
+  await expect(move('git_web')).rejects.toThrow(new RegExp(`service.*(?=.*${anonymous}).*git_data`));
+  await expect(move(anonymous.slice(0, 12))).rejects.toThrow(anonymous);
+});

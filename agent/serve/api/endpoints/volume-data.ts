@@ -7,7 +7,7 @@ import type { RestartedTask } from '../../../../protocol/base/contract/sessions.
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
-import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
+import { findHost } from '../../../../protocol/model/services/find.ts';
 import {
   handoverWarnings,
   refuseHandover,
@@ -18,7 +18,7 @@ import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
 import { lostHostName } from '../../../../protocol/model/volumes/lost.ts';
 import { anonymousUseOf } from '../../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
-import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
+import { noSuchVolume, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { openClientBulkSession } from '../../../between/bulk/client.ts';
@@ -158,8 +158,7 @@ export function volumeHost(state: State, volume: string, action: VolumeDataReque
       'NOT_FOUND',
       `${volume} has no data yet: wait until \`shoal ps\` shows its task running`,
     );
-  const known = listVolumes(state).map(({ name }) => name);
-  return orFail<never>(notFound('volume', volume, known));
+  return orFail<never>(noSuchVolume(state, volume));
 }
 
 function beginAt(

@@ -10,14 +10,14 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { shoalCommand } from '../../../../protocol/base/text/shell-word.ts';
 import { volumeHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
-import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
+import { findHost } from '../../../../protocol/model/services/find.ts';
 import { abandonedWritesOf } from '../../../../protocol/model/volumes/abandoned.ts';
 import { forgetVolumeAdvice, isHostGone } from '../../../../protocol/model/volumes/advice.ts';
 import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 import { copyHostsOf, volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
 import { isFailingOver } from '../../../../protocol/model/volumes/volume-failover.ts';
-import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
+import { listVolumes, noSuchVolume, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { HostAnswer } from '../../../between/calls/ask-hosts.ts';
 import { type PartialMovesContext, withPartialMoves } from '../../../data/move/call-partial.ts';
@@ -223,9 +223,12 @@ function beforeChange(request: ApiRequest, name: string): () => string[] {
 
 function knownVolume(request: ApiRequest): VolumeInfo {
   const name = nameIn(request);
-  const known = readState(request, listVolumes);
-  const names = known.map((volume) => volume.name);
-  return orFail(known[names.indexOf(name)] ?? notFound('volume', name, names));
+  return orFail(
+    readState(
+      request,
+      (state) => listVolumes(state).find((one) => one.name === name) ?? noSuchVolume(state, name),
+    ),
+  );
 }
 
 const look = (
