@@ -176,6 +176,8 @@ export const ROWS: { [K in KindName]: KindRows<RecordBodies[K]> } = {
       lacks: fc.option(fc.array(fc.constant<HostRequirement>('path:/x'), { maxLength: 2 }), {
         nil: undefined,
       }),
+      emptyFolders: fc.option(fc.subarray<HostRequirement>(['path:/x']), { nil: undefined }),
+      readFolders: fc.option(fc.subarray<HostRequirement>(['path:/y']), { nil: undefined }),
       ipv6: fc.option(fc.boolean(), { nil: undefined }),
       publicAddress: fc.option(fc.ipV4(), { nil: undefined }),
       noCallBack: fc.option(fc.boolean(), { nil: undefined }),

@@ -290,7 +290,6 @@ export function joinVolumesFixes(state: State, slot: Slot): Fix[] {
           command: shoalCommand('volume', 'move', volume, '--to', to),
           does: `moves ${volumeLabel(state, volume)} to ${name}`,
           loses: null,
-          request: { route: 'POST /volumes/:volume/move', params, body: { to: host } },
         },
       ];
     if (!others.every((one) => copyHostsOf(state, one).includes(host))) return [];

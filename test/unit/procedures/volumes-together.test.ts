@@ -46,11 +46,14 @@ async function withTwoCopies() {
   return scene;
 }
 
-async function problemOf(mesh: Mesh) {
+async function followFix(mesh: Mesh, at: number): Promise<void> {
   await play(mesh.bed, 70_000);
   const problem = listProblems(mesh.state()).find(({ kind }) => kind === 'tasks-missing')!;
   expect(problem.cause).toMatch(/different hosts: git_data on h\d, \/etc\/gitea of git_web.1 on h\d/);
-  return problem;
+  const [, , verb, name, ...rest] = problem.fixes![at]!.command!.split(' ');
+  const [host, params] = [rest.at(-1), { volume: name }];
+  if (verb === 'move') await mesh.order('POST /volumes/:volume/move', { to: host }, params);
+  else await mesh.order('POST /volumes/:volume/use', { host }, params);
 }
 
 it('`volume use` asks about the other volumes of the task, and takes them along', async () => {
@@ -82,8 +85,7 @@ it('it is refused if the host lacks one of them, and with --force a move brings 
   await expect(use(first)).rejects.toThrow(`shoal volume move ${anonymous} --to ${first.host.name}`);
   expect(filesOn(second)).toEqual(['second', 'second']);
   await use(first, true);
-  const { route, body, params } = (await problemOf(mesh)).fixes![0]!.request!;
-  await mesh.order(route as 'POST /volumes/:volume/move', body as object, params);
+  await followFix(mesh, 0);
   expect(filesOn(first)).toEqual(['first', 'second']);
 });
 
@@ -91,8 +93,7 @@ it.each([0, 1])('fix %i for volumes that are apart lets the task run', async (at
   const { mesh, first, second } = await withTwoCopies();
   const apart = { command: 'useVolume', volume, host: first.host.id, isThere: true, confirm: 'all' } as const;
   commandOk(mesh.bed.mesh, first.host, apart);
-  const { route, body, params } = (await problemOf(mesh)).fixes![at]!.request!;
-  await mesh.order(route as 'POST /volumes/:volume/use', body as object, params);
+  await followFix(mesh, at);
   expect([...filesOn(first), ...filesOn(second)]).toHaveLength(2);
 });
 

@@ -159,6 +159,8 @@ function host(): RecordBodies['host'] {
     level: undefined,
     engineLabels: undefined,
     lacks: undefined,
+    emptyFolders: undefined,
+    readFolders: undefined,
     shut: undefined,
     noOverlay: undefined,
     fullDisk: undefined,
