@@ -10,14 +10,14 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { shoalCommand } from '../../../../protocol/base/text/shell-word.ts';
 import { volumeHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
-import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
+import { findHost } from '../../../../protocol/model/services/find.ts';
 import { abandonedWritesOf } from '../../../../protocol/model/volumes/abandoned.ts';
 import { forgetVolumeAdvice, isHostGone } from '../../../../protocol/model/volumes/advice.ts';
 import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 import { copyHostsOf, volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
 import { isFailingOver } from '../../../../protocol/model/volumes/volume-failover.ts';
-import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
+import { listVolumes, noSuchVolume, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { HostAnswer } from '../../../between/calls/ask-hosts.ts';
 import { type PartialMovesContext, withPartialMoves } from '../../../data/move/call-partial.ts';
@@ -29,6 +29,7 @@ import type { StandbyContext } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
 import { acceptReplacedFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type ReportedVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
+import { findCompanionCopies } from '../../../data/volumes/companions.ts';
 import { olderCopyNotes, refuseUnsafeVolumeRemoval } from '../../../data/volumes/remove.ts';
 import { refuseWhileRemovedWrites } from '../../../data/volumes/removed-writers.ts';
 import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
@@ -128,8 +129,12 @@ export const volumeEndpoints = {
         `${unfit}: choose another copy, or add --force and then change the service or that host`,
       );
     if (unfit) notes.push(unfit);
+    const { along, apart } = await findCompanionCopies(memberOf(request), volume, host, force);
     const chosen = { command: 'useVolume', volume, host, isThere, ...confirmationIn(request.query) } as const;
-    return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
+    return decide(request, { ...chosen, along, ...(isShared !== undefined && { isShared }) }, [
+      ...notes,
+      ...apart,
+    ]);
   },
   'POST /volumes/:volume/forget': (request) =>
     decide(request, {
@@ -197,10 +202,11 @@ async function decide(
   options: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
   notes: string[] = [],
 ): Promise<ApiAnswer<VolumeInfo & { notes: string[] }>> {
-  const goingBack = beforeChange(request, options.volume);
+  const along = (options.command === 'useVolume' && options.along) || [];
+  const goingBack = [options.volume, ...along].map((name) => beforeChange(request, name));
   const answer = await runAuthorizedCommand<null>(request, options);
   const volume = readState(request, (state) => volumeInfo(state, options.volume));
-  return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
+  return { ...answer, data: { ...volume, notes: [...notes, ...goingBack.flatMap((tell) => tell())] } };
 }
 
 /**
@@ -217,9 +223,12 @@ function beforeChange(request: ApiRequest, name: string): () => string[] {
 
 function knownVolume(request: ApiRequest): VolumeInfo {
   const name = nameIn(request);
-  const known = readState(request, listVolumes);
-  const names = known.map((volume) => volume.name);
-  return orFail(known[names.indexOf(name)] ?? notFound('volume', name, names));
+  return orFail(
+    readState(
+      request,
+      (state) => listVolumes(state).find((one) => one.name === name) ?? noSuchVolume(state, name),
+    ),
+  );
 }
 
 const look = (
