@@ -376,7 +376,9 @@ export type EngineEvent =
   | { event: 'inventory'; containers: ObservedContainer[] }
   | { event: 'pulled'; image: string }
   | { event: 'pullFailed'; image: string; reason: string }
-  /** `missing`: the requirements that this host lacks, as far as its engine can tell; `empty`: empty folders */
+  /**
+   * `missing`: the requirements that this host lacks, as far as its engine can tell; `empty`: empty folders
+   */
   | {
       event: 'looked';
       requirements: HostRequirement[];

@@ -1,4 +1,6 @@
-/** Finds the copies that must be chosen together with one volume's, since its tasks need them all (rule D32). */
+/**
+ * Finds the copies that must be chosen together with one volume's, since its tasks need them all (rule D32).
+ */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';

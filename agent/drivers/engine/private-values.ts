@@ -89,7 +89,9 @@ export function commandValues(task: TaskTemplate): NamedValue[] {
 export const filledValues = (state: State, service: Service, texts: readonly string[]): NamedValue[] =>
   filledValuesIn(state, service, texts).map(({ name, value }) => named(`$${name}`, value));
 
-/** Errors are about flags, which are names, and no program reads a comment. Both share much with any message. */
+/**
+ * Errors are about flags, which are names, and no program reads a comment. Both share much with any message.
+ */
 const FLAG_OR_COMMENT = /(?<!\S)--[a-z][a-z-]*(?![^\s=])|^[ \t]*#[ \t].*/gm;
 
 /** Lists these words of commands and these values as opaque, unless a deploy has told what it filled in. */

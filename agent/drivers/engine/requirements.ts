@@ -57,7 +57,9 @@ async function isHere(
   return kind === 'runtime' ? traits.runtimes.includes(name) : canRun(name, traits, exists);
 }
 
-/** Returns a function that lists the required paths which are empty folders. A system path is each host's own. */
+/**
+ * Returns a function that lists the required paths which are empty folders. A system path is each host's own.
+ */
 export function emptyFolderFinder() {
   const look = unlessHanging((path) => hasFiles(path, { entries: 0 }).catch(() => true));
   return async (requirements: readonly HostRequirement[]): Promise<HostRequirement[]> => {
@@ -70,7 +72,9 @@ export function emptyFolderFinder() {
   };
 }
 
-/** Decides like `isEmptyFolder`, but a file server that hangs does not block the agent. Rejects for a file. */
+/**
+ * Decides like `isEmptyFolder`, but a file server that hangs does not block the agent. Rejects for a file.
+ */
 async function hasFiles(folder: string, seen: { entries: number }): Promise<boolean> {
   for await (const entry of await opendir(folder)) {
     if (++seen.entries > MAX_EMPTY_FOLDER_ENTRIES) return true;

@@ -17,8 +17,6 @@ const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: cloud provid
 const NO_TLS =
   'its server does not offer working STARTTLS: use smtps://, or add ?tls=off to send in plain text';
 
-class TlsRefused extends AlertRefused {}
-
 type Content = { subject: string; text: string; id: string };
 
 const NOTICE = {
@@ -39,7 +37,8 @@ export async function sendAlertMail(
   try {
     return await sendMail(target, { id, subject: alertTitle(message), text: longAlertBody(message) }, signal);
   } catch (error) {
-    if (!(error instanceof TlsRefused && isTargetWithoutTlsChoice(target))) throw error;
+    const lacksTls = error instanceof AlertRefused && error.cause === 'ETLS';
+    if (!lacksTls || !isTargetWithoutTlsChoice(target)) throw error;
     await sendMail({ ...target, url: `${target.url}?tls=off` }, { ...NOTICE, id }, signal);
     return `it only gets notices without details, because ${NO_TLS}`;
   }
@@ -118,9 +117,8 @@ function refusalOf(error: unknown): AlertRefused | null {
   const hasCode = Number.isInteger(responseCode);
   const words = REFUSED[code] ?? (hasCode ? 'its server refused the connection' : undefined);
   if (!words) return null;
-  return new (code === 'ETLS' ? TlsRefused : AlertRefused)(
-    hasCode ? `${words} (SMTP ${responseCode})` : words,
-    0,
-    code === 'EMESSAGE' && responseCode >= 500,
-  );
+  const text = hasCode ? `${words} (SMTP ${responseCode})` : words;
+  return Object.assign(new AlertRefused(text, 0, code === 'EMESSAGE' && responseCode >= 500), {
+    cause: code,
+  });
 }

@@ -32,8 +32,8 @@ import type { WaitOptions } from './settle.ts';
 export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number; yes?: boolean };
 
 /**
- * Ctrl-C cancels the data moves. Once the host is drained, Ctrl-C only ends the wait. With the default timeout,
- * the moved tasks get as long as after `volume move`.
+ * Ctrl-C cancels the data moves. Once the host is drained, Ctrl-C only ends the wait. With the default
+ * timeout, the moved tasks get as long as after `volume move`.
  */
 export async function drain(
   context: Context,

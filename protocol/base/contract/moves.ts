@@ -72,7 +72,10 @@ export interface MoveProgress {
   isKept?: boolean;
 }
 
-/** The line of a drain operation which says that the host now counts as drained, and which tasks followed data. */
+/**
+ * The line of a drain operation which says that the host now counts as drained, and which tasks followed
+ * data.
+ */
 export interface DrainedLine extends WithRestartingTasks {
   drained: ApiEnvelope<HostInfo>;
 }

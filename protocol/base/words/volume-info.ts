@@ -114,9 +114,11 @@ export const describeVolumeCopy = (volume: VolumeInfo, copy: VolumeCopy): string
   return parts.filter((part) => part !== '').join(', ');
 };
 
+const savedAt = ({ last }: BackupInfo): number => (last ? Date.parse(last.at) : 0);
+
 /** Returns the volume's newest backup. One that is older than the volume has no `last`. */
 export const newestBackupOf = (volume: string, backups: readonly BackupInfo[]): BackupInfo | undefined =>
   backups
     .filter(({ volumes }) => volumes.includes(volume))
     .map((one) => (one.unsaved?.includes(volume) ? { ...one, last: null } : one))
-    .sort((a, b) => (b.last?.at ?? '').localeCompare(a.last?.at ?? ''))[0];
+    .sort((a, b) => savedAt(b) - savedAt(a))[0];

@@ -186,7 +186,10 @@ export interface LocalState {
   harmedByCheck: Set<string>;
   /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
   failures: Map<ClaimId, ClaimFailures>;
-  /** host requirements of services: which are met here, which are empty folders, which checks are pending, and when to check again */
+  /**
+   * host requirements of services: which are met here, which are empty folders, which checks are pending, and
+   * when to check again
+   */
   requirements: {
     known: Map<HostRequirement, boolean>;
     empty: Set<HostRequirement>;

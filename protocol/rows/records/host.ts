@@ -167,7 +167,9 @@ const parse = object({
    * requirements of services, such as files and devices, that this host lacks (`placement/requirements.ts`)
    */
   lacks: optional(list(requirement, MAX_LACKS)),
-  /** required paths that are empty folders here, and those with files that a task has mounted here (rule D25) */
+  /**
+   * required paths that are empty folders here, and those with files that a task has mounted here (rule D25)
+   */
   emptyFolders: optional(list(requirement, MAX_LACKS)),
   readFolders: optional(list(requirement, MAX_LACKS)),
   /**

@@ -1,7 +1,7 @@
 /** Lists the fixes for a task that waits only for the files of its bind mounts (rules D6, D25). */
 
+import { emptiedFoldersOn } from '../../auction/candidates/empty-folders.ts';
 import { hostNeedsOf, staticHostFacts } from '../../auction/filters/feasible.ts';
-import { emptiedFoldersOn } from '../../auction/placement/empty-folders.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import { isSystemPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';

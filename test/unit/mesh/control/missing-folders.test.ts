@@ -89,7 +89,9 @@ describe('a host that lacks the folder, and gets a task of a global service late
   it('waits for the folder, also after an update', () => {
     const { mesh, send, held, engine, runners } = late('has');
     expect(runners()).toEqual(['h1']);
-    expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain(`mkdir -p ${PATH}`);
+    expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain(
+      `copy the files of ${PATH} to h2`,
+    );
     const { id, version } = held('web')!;
     const updated = { ...web({ image: 'web:2' }), Mode: global.Mode };
     expect(send(updated, ['has', 'lacks'], { edit: { id, version, isRollback: false } })).toBe('');

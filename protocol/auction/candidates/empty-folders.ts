@@ -1,4 +1,7 @@
-/** Keeps a task from reading an empty folder in place of the files that tasks have read on another host (rule D25). */
+/**
+ * Keeps a task from reading an empty folder in place of the files that tasks have read on another host (rule
+ * D25).
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -12,7 +15,8 @@ import { hostNeedsOf, mayBeCreatedByTask } from '../filters/feasible.ts';
 
 /**
  * Lists the service's folders that are empty on this host, with the hosts that have their files. A global
- * service means each host's own folder, and a folder that tasks write or that hosts share may be empty by right.
+ * service means each host's own folder, and a folder that tasks write or that hosts share may be empty by
+ * right.
  */
 export function emptiedFoldersOn(
   state: State,
