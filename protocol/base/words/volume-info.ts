@@ -8,6 +8,7 @@ import type {
   VolumeRecoveryOption,
 } from '../contract/volume-info.ts';
 import { isSetAsideName } from '../formats/standby.ts';
+import { compareByKey } from '../formats/state.ts';
 import { shoalCommand } from '../text/shell-word.ts';
 import { isoText } from '../time.ts';
 
@@ -114,11 +115,11 @@ export const describeVolumeCopy = (volume: VolumeInfo, copy: VolumeCopy): string
   return parts.filter((part) => part !== '').join(', ');
 };
 
-const savedAt = ({ last }: BackupInfo): number => (last ? Date.parse(last.at) : 0);
+const savedAt = ({ last }: BackupInfo): { key: string } => ({ key: last?.at ?? '' });
 
 /** Returns the volume's newest backup. One that is older than the volume has no `last`. */
 export const newestBackupOf = (volume: string, backups: readonly BackupInfo[]): BackupInfo | undefined =>
   backups
     .filter(({ volumes }) => volumes.includes(volume))
     .map((one) => (one.unsaved?.includes(volume) ? { ...one, last: null } : one))
-    .sort((a, b) => savedAt(b) - savedAt(a))[0];
+    .sort((a, b) => compareByKey(savedAt(b), savedAt(a)))[0];
