@@ -124,7 +124,8 @@ function begin(attempt: Attempt): void {
 
 function holderOf(engine: EngineModel, name: string): Container | 'foreign' | 'failed' | undefined {
   if (isFailing(engine)) return 'failed';
-  if (isDrawn(engine, engine.trouble.nameTaken)) engine.foreign.set(name, []);
+  // An engine gives no name twice, so a kept container cannot lose its name.
+  if (isDrawn(engine, engine.trouble.nameTaken) && !engine.containers.has(name)) engine.foreign.set(name, []);
   return engine.foreign.has(name) ? 'foreign' : engine.containers.get(name);
 }
 

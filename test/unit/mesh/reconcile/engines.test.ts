@@ -5,6 +5,7 @@ import { slotOf } from '../../../../protocol/base/slot.ts';
 import { watch } from '../../../../sim/checks/index.ts';
 import { answered } from '../../../../sim/checks/truth.ts';
 import {
+  die,
   hang,
   pause,
   rename,
@@ -57,6 +58,19 @@ describe('engines with faults', () => {
     atRest(mesh, 60_000);
     expect(running(engine)).toHaveLength(1);
     expect(engine.touched).toEqual([]);
+  });
+
+  it('nobody else can take the name of a container that is to start again', () => {
+    const mesh = readyMesh(1);
+    const { engine } = hostOf(mesh, 1);
+    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
+    atRest(mesh, 30_000);
+    const { name } = running(engine)[0]!;
+    engine.trouble.nameTaken = 1;
+    die(engine, name, 1);
+    runFor(mesh, 10_000);
+    expect(engine.touched).toEqual([]);
+    expect(running(engine).map((one) => one.name)).toEqual([name]);
   });
 
   it('a container keeps its stop grace when its agent restarts and its service is removed', () => {
