@@ -4,6 +4,7 @@ import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
 import { countsAsNeverRun } from '../../protocol/auction/slots/dependencies.ts';
 import {
+  generationRolledBackTo,
   hasRolledBackSlot,
   isSlotFallingBack,
   isUpdateGivenUp,
@@ -20,6 +21,7 @@ import { lacksAgentOrEngine } from '../../protocol/membership/verdict/endpoints.
 import { isDrained, membershipView } from '../../protocol/membership/verdict/view.ts';
 import { isAutoscaledReplica } from '../../protocol/model/services/autoscale.ts';
 import { isGlobal, type Service } from '../../protocol/model/services/read.ts';
+import { versionOfGeneration } from '../../protocol/model/services/releases/of-task.ts';
 import { updateConfigKeyOf, updatePolicyOf } from '../../protocol/model/services/update-policy.ts';
 import { runsOnOutdatedCopy } from '../../protocol/model/volumes/home.ts';
 import { replacementOf } from '../../protocol/model/volumes/replacement.ts';
@@ -47,7 +49,23 @@ export function isUnreported(mesh: Mesh, state: State, service: Service, slot: S
 export const standIns = (state: State, service: Service): ClaimEntry[] => [
   ...unreplaced(state, service),
   ...surplusStandIns(state, service),
+  ...besidePutBack(state, service),
 ];
+
+/**
+ * A task that was put back ends no earlier update. While the later of two old versions is unproven, the other
+ * one stays as its way back (rules C28, C96).
+ */
+const besidePutBack = (state: State, service: Service): ClaimEntry[] =>
+  desiredSlots(state, service).flatMap((slot) => {
+    const restored = generationRolledBackTo(state, service, slot);
+    if (restored === null) return [];
+    const { holder, older } = viewSlot(state, service, slot);
+    const [other] = older;
+    if (!holder || !other) return [];
+    const later = [other.row.group, restored].sort()[1]!;
+    return versionOfGeneration(state.table, service.id, later)?.isUnproven ? [other] : [];
+  });
 
 /** Each wanted slot that does not serve excuses one surplus replica, on a host that can act (rule C85). */
 function surplusStandIns(state: State, service: Service): ClaimEntry[] {

@@ -3,7 +3,9 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { faults } from '../../sim/checks/index.ts';
 import { die } from '../../sim/engine/hands.ts';
+import type { Host } from '../../sim/machine/host.ts';
 import { type Mesh, runFor } from '../../sim/mesh/mesh.ts';
 import { imagesOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { hostOf, idsOf } from '../unit/mesh/scenario.ts';
@@ -85,4 +87,22 @@ it('keeps an unproven task as the way back if the proven one has ended', () => {
   deployInTurn(mesh, ['3']);
   expect(imagesOf(mesh, 'web')).toHaveLength(2);
   expect(imagesOf(mesh, 'web')).toContain('web:3');
+});
+
+it.each(['proven', 'unproven'])('keeps both tasks if a failed deploy puts the %s one back', (which) => {
+  const mesh = serving();
+  const first = mesh.hosts.find(({ engine }) => engine.containers.size > 0)!;
+  const other = mesh.hosts.find((host) => host !== first)!;
+  const deployOn = (host: Host, spec: ServiceSpec): void => {
+    spec.TaskTemplate.Placement = { Constraints: [`node.hostname==${host.name}`] };
+    release(mesh, first, [{ ...spec, UpdateConfig: { Monitor, FailureAction: 'pause' } }]);
+  };
+  deployOn(other, service('web:2'));
+  runFor(mesh, 8_000);
+  const failing = service('web:fail-1');
+  failing.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'files', Target: '/data' }];
+  deployOn(which === 'proven' ? first : other, failing);
+  runFor(mesh, 60_000);
+  expect(imagesOf(mesh, 'web')).toEqual(['web:2', 'web:proven']);
+  expect(faults(mesh)).toEqual([]);
 });
