@@ -46,6 +46,10 @@ const reviewsService = (state: State): boolean =>
     return desiredSlots(state, service).some((slot) => isHeldBack(state, service, slot));
   });
 
+/** While a deploy is open, a look at it that falls into the pause is made up for by a timer (rule C24). */
+const judgesDeploy = ({ now, order, config }: State): boolean =>
+  now - order.judging.nextAt < config.tunables.restTickMs;
+
 /** A core has one tick timer. While little happens it starts no other timers. */
 export const clockTicksOnce: Check = {
   name: 'a core has one tick timer',
@@ -65,7 +69,7 @@ export const clockTicksOnce: Check = {
       const awaitsBids = state.auction.plans.some(
         ({ madeAt }) => state.now - madeAt < state.config.tunables.bidExpiryMs,
       );
-      if (!isWell(host) || !isIdle || awaitsBids || reviewsService(state)) {
+      if (!isWell(host) || !isIdle || awaitsBids || reviewsService(state) || judgesDeploy(state)) {
         recall(memory).delete(state);
         return [];
       }
