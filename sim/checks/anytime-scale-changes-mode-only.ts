@@ -1,5 +1,6 @@
 import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
 import { readService } from '../../protocol/model/services/read.ts';
+import { VERDICTS_GROUP } from '../../protocol/model/services/releases/record.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOfOrigin } from '../../protocol/rows/records/table.ts';
 import { stateOf } from '../mesh/mesh.ts';
@@ -16,6 +17,8 @@ export const scaleChangesModeOnly: Check = {
     return (
       entriesOfOrigin(stateOf(host).table, host.id)
         .filter(({ row }) => row.kind === 'service' && row.seq > metaBefore.seq && row.group !== 'Mode')
+        // The host may judge an open deploy before it answers, as when a count of 0 ends it (rule C24).
+        .filter(({ row }) => row.group !== VERDICTS_GROUP)
         // A new minimum keeps the count of an autoscaled service, which may need a row (rule U23).
         .filter(
           ({ row }) => row.group !== AUTOSCALE_GROUP || !readService(stateOf(host).table, row.id)?.autoscale,
