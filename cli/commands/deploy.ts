@@ -137,7 +137,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--build', 'build all images, even if their sources are unchanged or you supplied them')
     .option(
       '--no-build',
-      'build no images: keep the current build, unless you have built another yourself or the named `image` has changed',
+      'build no images: keep the current build, unless this machine has one of these sources, you have built another, or the named `image` has changed',
     )
     .addOption(pullOption())
     .addOption(noBackupOption())

@@ -172,7 +172,7 @@ const provide = async (
   // The checksum comes first, so that an edit during the build counts as a change at the next deploy.
   const checksum = compared ?? (await checksumOf(context.io, wanted));
   const found = isDry ? null : await buildImage(context, wanted, users);
-  if (found) await markDeployBuild(context, wanted, found);
+  if (found) await markDeployBuild(context, wanted, found, checksum);
   return { checksum, found };
 };
 

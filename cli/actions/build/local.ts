@@ -35,6 +35,8 @@ export interface LocalImage {
    */
   isSupplied: boolean;
   createdAt: number;
+  /** all its names when it was inspected */
+  tags: string[];
   /** its names with a digest, if it may have been pushed to the registry that the file names */
   pushedAs: string[];
   /** this command has built the image; otherwise a user may have loaded it */
@@ -56,7 +58,7 @@ export const findLocalImage = async (
         image,
         'cannot be read, since `docker image inspect` described no image: check that Docker works on this machine, and try again',
       );
-    const { Id, Created, RepoDigests, Config, RootFS, Os, Architecture, Variant } = described;
+    const { Id, Created, RepoTags, RepoDigests, Config, RootFS, Os, Architecture, Variant } = described;
     const labels: Record<string, string> = Config?.Labels ?? {};
     const isBuilt = Object.keys(labels).some(
       (key) => key === BUILT_IMAGE_LABEL || key === 'com.docker.compose.service',
@@ -76,6 +78,7 @@ export const findLocalImage = async (
       isOwn,
       isSupplied,
       createdAt: Date.parse(Created),
+      tags: RepoTags ?? [],
       pushedAs,
     };
   }

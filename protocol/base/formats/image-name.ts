@@ -104,5 +104,9 @@ export const imageWithShortDigest = (image: string): string => {
   return shortImageName(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
 };
 
-/** The second name of an image that a deploy has built. A label would change the image's id. */
-export const deployBuildName = (image: string): string => `${imageRepository(image)}:by-deploy`;
+/** The second name of an image that a deploy has built from these sources. A label would change its id. */
+export const deployBuildName = (image: string, checksum: string): string =>
+  `${imageRepository(image)}:by-deploy-${checksum.slice(0, 12)}`;
+
+export const isDeployBuildName = (image: string, name: string): boolean =>
+  name.startsWith(deployBuildName(image, ''));

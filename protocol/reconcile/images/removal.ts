@@ -1,7 +1,7 @@
 /** Decides which images a host removes (rule N22). */
 import type { Tunables } from '../../base/config.ts';
 import type { ImageInfo } from '../../base/contract/images.ts';
-import { deployBuildName, familiarImageName, imageRepository } from '../../base/formats/image-name.ts';
+import { familiarImageName, imageRepository, isDeployBuildName } from '../../base/formats/image-name.ts';
 import { type DiskSpace, fullestDisk } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
 import type { ImageNeed } from './needs.ts';
@@ -60,7 +60,7 @@ export function withImageNeeds(
 const isOwnName = ({ names }: ManagedImage, name: string): boolean =>
   name.includes('@')
     ? names.some((own) => imageRepository(own) === imageRepository(name))
-    : [...names, ...names.map(deployBuildName)].includes(familiarImageName(name));
+    : names.some((own) => own === familiarImageName(name) || isDeployBuildName(own, familiarImageName(name)));
 
 export function imageUseOf(
   { names, hasContainer }: Pick<EngineImage, 'names' | 'hasContainer'>,

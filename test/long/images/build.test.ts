@@ -169,7 +169,7 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
   it('run what the other one has built, and prune it', async () => {
     await serve(1, 'two');
     expect(await cli(bed.host(1), 'rm', '--stack', 'site')).toMatchObject({ code: 0 });
-    // A machine that builds for another host keeps its images, like a laptop: here `latest`, `by-deploy`
+    // A machine that builds for another host keeps its images, like a laptop: here `latest`, `by-deploy-…`
     // and one exact tag.
     await until('only the images of the builders are left', HEAL_MS, async () => {
       await cli(bed.host(1), 'image', 'prune');

@@ -131,6 +131,17 @@ it.each(['one', 'edited'])(
   },
 );
 
+it('--no-build ships a build of these sources, as after a failed deploy or one to another mesh', async () => {
+  await run('deploy');
+  const before = stored;
+  write({ 'web/code': 'two' });
+  await run('deploy');
+  stored = before;
+  expect((await run('deploy --no-build')).code).toBe(0);
+  expect(running().code).toBe('two');
+  expect(docker.builds).toHaveLength(2);
+});
+
 it('--no-build keeps a build of these sources that another machine has made since', async () => {
   await run('compose build');
   const old = docker.tags.get('shop-web:latest')!;
@@ -150,6 +161,7 @@ it('--no-build ships what the user has just built, also from the cache', async (
   for (const code of ['two', 'one', 'three']) {
     write({ 'web/code': code });
     await run('compose build');
+    write({ 'web/code': 'edited since' });
     await run('deploy --no-build');
     expect(running().code).toBe(code);
   }

@@ -49,7 +49,8 @@ export class FakeDocker {
     const Id = this.tags.get(name);
     if (!Id) throw new Error(`No such image: ${name}`);
     const RepoDigests = this.pushed.has(Id) ? [`app@${Id}`] : [];
-    return { Id, RepoDigests, ...this.images.get(Id)! };
+    const RepoTags = [...this.tags.keys()].filter((tag) => this.tags.get(tag) === Id);
+    return { Id, RepoTags, RepoDigests, ...this.images.get(Id)! };
   }
 
   private run(args: string[], env: object): string {
