@@ -19,11 +19,12 @@ export const staleCheckoutGuard: ChangeGuard = (state, change) => {
   if (!stack || shipper?.committedAt === undefined) return [];
   const { user, author, branch, committedAt } = shipper;
   for (const { info, parts } of deploysUndoneBy(state, stack, change)) {
-    const other = parts[0]?.release.deploy;
+    const { deploy: other, at } = parts[0]?.release ?? {};
     if (other?.committedAt === undefined || (other.user === user && other.author === author)) continue;
     if (branch && other.branch && branch !== other.branch) continue;
     const undoing = `this would undo deploy ${info.number} of \`${shoalCommand('history', stack)}\`, which somebody else has made`;
-    if (committedAt < other.committedAt)
+    // No commit is newer than its deploy, whatever the clock of its author has said.
+    if (committedAt < Math.min(other.committedAt, at ?? Infinity))
       return [
         failure('BAD_SPEC', `${undoing} from a newer commit: pull it, and update your variables and secrets`),
       ];

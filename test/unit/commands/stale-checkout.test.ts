@@ -21,6 +21,8 @@ const fileOf = (image: string): string =>
     secrets: { key: { environment: 'SECRET_KEY' } },
   });
 
+const FIRST_SECOND = 1_699_999_980;
+
 let stacks = 0;
 
 /** Makes a repository with one commit. Each git command runs a minute after the one before. */
@@ -35,7 +37,7 @@ function createTeam() {
     const cwd = join(root, name);
     mkdirSync(cwd, { recursive: true });
     function git(...args: string[]): void {
-      const GIT_COMMITTER_DATE = `${1_700_000_000 + 60 * ++minutes} +0000`;
+      const GIT_COMMITTER_DATE = `${FIRST_SECOND + 60 * ++minutes} +0000`;
       const identity = ['-c', 'user.name=dev', '-c', 'user.email=dev@example.test'];
       execFileSync('git', [...identity, ...args], {
         cwd,
@@ -63,7 +65,11 @@ function createTeam() {
   const origin = checkout('origin');
   origin.git('init', '-b', 'main');
   origin.commit('web:1');
-  return { origin, checkout, clone, ci: (...flags: string[]) => clone('ci', '--depth', '1', ...flags) };
+  const ci = (...flags: string[]) => clone('ci', '--depth', '1', ...flags);
+  function setYear(year: number): void {
+    minutes = (Date.UTC(year) / 1_000 - FIRST_SECOND) / 60;
+  }
+  return { origin, checkout, clone, ci, setYear };
 }
 
 it.each(['has not fetched', 'has fetched', 'has no branch', 'has edits'])(
@@ -150,6 +156,26 @@ it.each([false, true])('branches take turns on one stack (detached: %s)', async 
   for (const one of isDetached ? [main, colleague] : []) one.git('checkout', '--detach');
   if (isDetached) main.git('branch', '-D', 'main');
   for (const one of [main, colleague, main]) expect(await one.deploy()).toMatchObject(DONE);
+});
+
+it('a commit from a clock that runs ahead holds up no later one', async () => {
+  const { origin, clone, ci, setYear } = createTeam();
+  setYear(2090);
+  origin.commit('web:2');
+  expect(await clone('colleague').deploy()).toMatchObject(DONE);
+  setYear(2080);
+  origin.commit('web:3');
+  expect(await ci().deploy()).toMatchObject(DONE);
+});
+
+it('two pipelines and a person take turns with the newest commit, which CI deploys again', async () => {
+  const { origin, clone, ci } = createTeam();
+  for (const [at, open] of [ci, () => clone('other-ci'), () => clone('colleague'), ci].entries()) {
+    origin.commit(`web:${at + 2}`);
+    const checkout = open();
+    if (at % 2) checkout.git('checkout', '--detach');
+    for (const one of [checkout, ci()]) expect(await one.deploy(`k${at % 2}`)).toMatchObject(DONE);
+  }
 });
 
 it('a folder without git neither asks nor makes others ask', async () => {
