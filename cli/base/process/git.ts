@@ -4,11 +4,15 @@ import type { Io } from '../io.ts';
 
 type Place = Pick<Io, 'cwd' | 'env'>;
 
-const MAX_WAIT_MS = 2_000;
+/** Guards depend on git's answers, so a busy machine must have the time to give them. */
+export const MAX_GIT_MS = 10_000;
+/** Only a mark in the history depends on `git status`, which is slow in a large checkout. */
+const MAX_STATUS_MS = 2_000;
 
 /** A git that is missing, fails or hangs is not `isDone`, but may have printed something. */
 function git({ cwd, env }: Place, ...args: string[]): Promise<{ text: string; isDone: boolean }> {
-  const options = { cwd, env, timeout: MAX_WAIT_MS, killSignal: 'SIGKILL' } as const;
+  const timeout = args[0] === 'status' ? MAX_STATUS_MS : MAX_GIT_MS;
+  const options = { cwd, env, timeout, killSignal: 'SIGKILL' } as const;
   const answer = new Promise<{ text: string; isDone: boolean }>((resolve) => {
     execFile('git', ['--no-optional-locks', ...args], options, (error, stdout) =>
       resolve({ text: stdout.trim(), isDone: !error }),

@@ -5,11 +5,10 @@ import { hash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-
-const MAX_WAIT_MS = 2_000;
+import { MAX_GIT_MS } from '../../base/process/git.ts';
 
 const git = (cwd: string, ...args: string[]) =>
-  spawnSync('git', ['--literal-pathspecs', ...args], { cwd, encoding: 'utf8', timeout: MAX_WAIT_MS });
+  spawnSync('git', ['--literal-pathspecs', ...args], { cwd, encoding: 'utf8', timeout: MAX_GIT_MS });
 
 /**
  * Names this copy of a file of the project in `folder`, by git's user or else by the login name. All
