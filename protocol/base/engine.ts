@@ -325,6 +325,8 @@ export interface ObservedContainer {
   probe?: string;
   /** the application refuses the request of the agent's check, as with status 404 (rule C31) */
   isCheckRefused?: boolean;
+  /** it fails its first visit, as with status 500 at its front page */
+  failsRequests?: true;
   /** the container's own address on its network, reachable from its own host */
   address?: string;
   /** the DNS servers that it was created with */

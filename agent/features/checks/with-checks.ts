@@ -71,7 +71,8 @@ function shown(one: Watched): ObservedContainer {
   one.visit?.beginIfReady();
   const container = withFindings(one);
   if (!one.visit?.hasBegun) return container;
-  if (one.visit.fault) return { ...container, health: 'unhealthy', probe: one.visit.fault };
+  if (one.visit.fault)
+    return { ...container, health: 'unhealthy', probe: one.visit.fault, failsRequests: true };
   if (one.visit.isSlow && container.health !== 'unhealthy')
     return { ...container, health: 'starting', probe: 'its front page does not work yet' };
   if (container.health === 'none') return { ...container, listening: [] };

@@ -20,6 +20,3 @@ export function readHttpCheck(text: string): { port: number | null; path: string
  * the output of a health check.
  */
 export const WATCH_REQUESTS_HINT = '(if that is intended, set `x-shoal: {watch_requests: false}`)';
-
-export const isFirstVisitFault = (output: string | undefined): boolean =>
-  output?.endsWith(WATCH_REQUESTS_HINT) === true;

@@ -42,9 +42,15 @@ const FAILURES = {
   unhealthy: wrote,
   /**
    * `afterMs`: how long the container had run. Rows of 0.4 have none. `isRefused`: the check got a status
-   * such as 404.
+   * such as 404. `failsRequests`: it failed its first visit.
    */
-  'never-healthy': { afterMs: optional(integer()), isRefused: optional(flag), ...unopened, ...wrote },
+  'never-healthy': {
+    afterMs: optional(integer()),
+    isRefused: optional(flag),
+    failsRequests: optional(flag),
+    ...unopened,
+    ...wrote,
+  },
   'container-removed': {},
   /** the container was gone when the agent looked again */
   'container-lost': {},

@@ -1,7 +1,7 @@
 /** Turns reasons into sentences, for answers of the API, events and logs. */
 
 import type { DependsOnCondition } from '../contract/services.ts';
-import { isFirstVisitFault } from '../formats/check.ts';
+import { WATCH_REQUESTS_HINT } from '../formats/check.ts';
 import { SCHEDULE_LABEL } from '../formats/labels.ts';
 import type { HostId } from '../identity.ts';
 import { shortList } from '../text/few-of.ts';
@@ -55,7 +55,7 @@ const WORDS: { [K in TaskReason['kind']]: (reason: ReasonOf<K>, names: ReasonCon
   unhealthy: (it) => `became unhealthy${last(it)}`,
   'never-healthy': (it) => {
     if (it.ports) return neverListened(it.ports, within(it));
-    if (it.output && isFirstVisitFault(it.output)) return it.output;
+    if (it.output?.endsWith(WATCH_REQUESTS_HINT)) return it.output;
     if (it.isRefused) return `did not become healthy (correct the path of its check)${last(it)}`;
     return `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`;
   },

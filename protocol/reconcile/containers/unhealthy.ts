@@ -38,7 +38,7 @@ export function detectFailedCheck(
   { body }: ClaimEntry,
   seen: ObservedContainer,
 ): FailedHealthCheck | undefined {
-  const { name, health, probe: output } = seen;
+  const { name, health, probe: output, failsRequests } = seen;
   const ports = portsNotYetListening(state, service, body, seen);
   if (!ports && (health === 'healthy' || health === 'none'))
     return detectHungServer(state, service, work, body, seen);
@@ -46,12 +46,13 @@ export function detectFailedCheck(
   // After a restart of the agent its own check begins with `starting` again.
   const known = isClaimed ? failedHealthCheckIn(body) : undefined;
   const isRefused = seen.isCheckRefused || undefined;
-  if (known?.kind === 'never-healthy' && output !== undefined) return { ...known, output, isRefused };
+  if (known?.kind === 'never-healthy' && output !== undefined)
+    return { ...known, output, isRefused, failsRequests };
   if (known) return { ...known, output: output ?? known.output };
   if (health === 'unhealthy' && isClaimed && isHealthy(body)) return { kind: 'unhealthy', output };
   const afterMs = Math.round(state.now - work.startedAt);
   if (afterMs < startupDeadlineMs(state, service, work, body, seen)) return undefined;
-  return { kind: 'never-healthy', afterMs, ports, output, isRefused };
+  return { kind: 'never-healthy', afterMs, ports, output, isRefused, failsRequests };
 }
 
 /** Returns how long a container may take to become healthy and to listen. */

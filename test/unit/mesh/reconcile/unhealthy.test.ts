@@ -12,6 +12,7 @@ import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { swarmUpdateStatus } from '../../../../protocol/views/swarm/update-status.ts';
+import { observe } from '../../../../sim/engine/driver.ts';
 import { cure, die, running, sicken } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -224,6 +225,16 @@ describe('an update whose new task has a volume and fails its check', () => {
     runFor(mesh, 60_000);
     expect([starts(mesh), shown(mesh)]).toEqual([4, ['sick running', 'sick running']]);
     expect([infoOf(mesh)?.update, problemsOf(mesh)]).toEqual([null, []]);
+  });
+
+  it('says that it fails requests once its agent has found that', () => {
+    const mesh = updated({});
+    expect(tasks(mesh)[0]?.failsRequests).toBeUndefined();
+    const { engine, name } = containersOf(mesh)[0]!;
+    Object.assign(engine.containers.get(name)!.seen, { probe: 'status 500', failsRequests: true });
+    observe(engine, name);
+    runFor(mesh, 3_000);
+    expect(tasks(mesh)[0]).toMatchObject({ isLeftRunning: true, failsRequests: true });
   });
 
   it('counts as paused for the docker command, which would wait for a rollback', () => {
