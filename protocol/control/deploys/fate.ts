@@ -13,6 +13,7 @@ import { updateFailures, wantedVersionClaims } from '../../auction/slots/rollout
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
+import { isHostJustLost } from '../../auction/start-order/dependency-down.ts';
 import { blockingRelease } from '../../auction/updates/broken-first.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -116,7 +117,7 @@ function fateOfTasks(state: State, part: Part, all: readonly Part[]): Fate {
   if (hasFailed && (noted || onFailure !== 'continue')) return failed(cause());
 
   const counted = countedSlots(state, service, views);
-  const crashes = counted.flatMap(({ slot }) => whyCrashedAgain(state, part, slot) ?? []);
+  const crashes = counted.flatMap(({ slot }) => whyCrashedAgain(state, part, all, slot) ?? []);
   if (onFailure !== 'continue' && crashes.length > maxFailureRatio * views.length) return failed(crashes[0]!);
   const watchMs = watchTimeOf(state, part, all, update !== null);
   const hasPassed = (view: SlotView): boolean => hasOutlasted(state, service, view, watchMs);
@@ -131,19 +132,25 @@ function fateOfTasks(state: State, part: Part, all: readonly Part[]): Fate {
  * The steward's monitoring may end long before the verdict. As during a trial, the second crash then counts.
  * The tasks of a new service may crash until the others are ready, and a job has its own retries.
  */
-function whyCrashedAgain(state: State, { service, release }: Part, slot: Slot): string | undefined {
+function whyCrashedAgain(state: State, { service, release }: Part, all: readonly Part[], slot: Slot) {
   if (release.isNew || isDeployJob(state, service)) return undefined;
-  for (const claim of wantedVersionClaims(state, service, slot)) {
-    const { lastFailure: last } = claim.body;
-    if (!last || last.isExcused || last.times < 2 || !hasCrashedSince(claim, release.at ?? 0)) continue;
-    if (last.reason.kind === 'exited' || last.reason.kind === 'out-of-memory')
-      return `${taskName(state, slot)} on ${lastFailureText(state, last)}`;
-  }
-  return undefined;
+  const claims = wantedVersionClaims(state, service, slot);
+  // A release of this deploy that has failed may stay down, and must not excuse the others for ever.
+  const isBesideFailure = all.some((one) => one.release.verdict?.isCause);
+  const countOf = (claim: ClaimEntry): number =>
+    isBesideFailure && !claim.body.lastExit?.cleanEnds && !isHostJustLost(state)
+      ? (claim.body.lastFailure?.times ?? 0)
+      : ownCrashesOf(claim, release).length;
+  if (claims.reduce((sum, claim) => sum + countOf(claim), 0) < 2) return undefined;
+  const last = claims
+    .flatMap(({ body }) => body.lastFailure ?? [])
+    .find(({ isExcused, reason }) => !isExcused && ['exited', 'out-of-memory'].includes(reason.kind));
+  return last && `${taskName(state, slot)} on ${lastFailureText(state, last)}`;
 }
 
-const hasCrashedSince = ({ body: { lastExit } }: ClaimEntry, at: Millis): boolean =>
-  lastExit !== undefined && !lastExit.cleanEnds && lastExit.at > at;
+/** Leaves out the crashes that a lost host or an absent dependency explains (rule C60). */
+const ownCrashesOf = ({ body }: ClaimEntry, release: Release): Millis[] =>
+  body.lastExit?.crashes?.filter((at) => at > (release.at ?? 0)) ?? [];
 
 /** Returns the service of the same deploy for which the first tasks wait in vain. */
 function failedDependency(state: State, service: Service, views: SlotView[], all: readonly Part[]) {
@@ -216,11 +223,18 @@ function watchTimeOf(state: State, { service, release }: Part, all: readonly Par
   const isSuccessor = release.isNew && all.some((one) => one.release.ends);
   const isComplete = !release.isNew && isRolloutComplete(state.table, service.id, service.generation);
   const completedAt = Math.min(...currentRolloutRows(state, service).flatMap((one) => one.completedAt ?? []));
-  const isStrict = isComplete && updatePolicyOf(service).onFailure !== 'continue';
+  const { onFailure, maxFailureRatio } = updatePolicyOf(service);
+  const isStrict = isComplete && onFailure !== 'continue' && maxFailureRatio * service.slots.length < 1;
+  // Only more time tells whether a crash that another service seems to explain was the release's own.
+  function hasCrashed(claim: ClaimEntry): boolean {
+    const { at = 0, cleanEnds } = claim.body.lastExit ?? {};
+    return (
+      !cleanEnds && (at > Math.max(completedAt, release.at ?? 0) || ownCrashesOf(claim, release).length > 0)
+    );
+  }
   return (claim?: ClaimEntry): Millis => {
     if (isSuccessor || isUpdating) return firstMs;
-    if (isStrict && claim && hasCrashedSince(claim, Math.max(completedAt, release.at ?? 0)))
-      return Math.max(firstMs, LATE_CRASH_MS);
+    if (isStrict && claim && hasCrashed(claim)) return Math.max(firstMs, LATE_CRASH_MS);
     return isComplete || (release.isNew && claim?.body.isChecked) ? 0 : laterMs;
   };
 }

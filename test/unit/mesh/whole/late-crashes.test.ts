@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { askedRelease } from '../../../../protocol/model/services/releases/list.ts';
 import { die } from '../../../../sim/engine/engine.ts';
+import { cutPower } from '../../../../sim/machine/host.ts';
 import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../releases.ts';
 import { begin, containersOf, deployFile, MIGRATED, service, servicesIn } from './stack.ts';
@@ -69,8 +70,110 @@ it('a single crash fails no deploy', () => {
   function eachLook(): void {
     if (hasCrashed || mesh.world.now < crashAt) return;
     hasCrashed = true;
-    const { seen } = containersOf(mesh).find(({ plan }) => plan.image === 'app:2')!;
-    for (const { engine } of mesh.hosts) if (engine.containers.has(seen.name)) die(engine, seen.name, 1);
+    crash(mesh, 'app:2');
   }
   expect([deployFile(mesh, file('1', 'slow', '2'), { eachLook }), hasCrashed]).toEqual([true, true]);
+});
+
+/** Ends the first running container of this image with an error. */
+function crash(mesh: Mesh, image: string): void {
+  const { seen } = containersOf(mesh).find(({ plan }) => plan.image === image)!;
+  for (const { engine } of mesh.hosts) if (engine.containers.has(seen.name)) die(engine, seen.name, 1);
+}
+
+const onHost = (spec: ServiceSpec, name: string): ServiceSpec => ({
+  ...spec,
+  TaskTemplate: { ...spec.TaskTemplate, Placement: { Constraints: [`node.hostname==${name}`] } },
+});
+
+function withData(spec: ServiceSpec): ServiceSpec {
+  spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: spec.Name, Target: '/data' }];
+  return spec;
+}
+
+it('the command fails if the worker crashes while a web server with uploads is still rolling', () => {
+  const mesh = releaseMesh(2, { image });
+  const stack = (tag: string, worker: string) => [
+    withData(service(`app:${tag}`, undefined, { Name: 's_web', UpdateConfig: { Monitor: 20e9 } })),
+    file('1', '1', worker, { Labels: {} })[2]!,
+  ];
+  deployFile(mesh, stack('1', '1'));
+  runFor(mesh, 40_000);
+  expect(deployFile(mesh, stack('2', 'ends-13-1'))).toBe(false);
+  runFor(mesh, 60_000);
+  expect(outcomeIn(mesh)[1]).toBe('undone app:1');
+});
+
+it('a crash while the database restarts is not the first of two', () => {
+  const mesh = releaseMesh(2, { image });
+  const db = withData(service('db:1'));
+  db.TaskTemplate.RestartPolicy = { Condition: 'any', Delay: 3e9 };
+  deployFile(mesh, [db, ...file('1', '1', '1')]);
+  runFor(mesh, 40_000);
+  begin(mesh, [db, ...file('1', 'slow', '2')]);
+  runFor(mesh, 15_000);
+  for (const one of ['db:1', 'app:2']) {
+    crash(mesh, one);
+    runFor(mesh, 1_000);
+  }
+  runFor(mesh, 38_000);
+  crash(mesh, 'app:2');
+  runFor(mesh, 60_000);
+  expect(outcomeIn(mesh)).toEqual(['worked app:slow', 'worked app:2']);
+});
+
+it('crashes just after the loss of a host fail no deploy', () => {
+  const mesh = releaseMesh(3, { image });
+  const stack = (web: string, worker: string) => file('1', web, worker).map((one) => onHost(one, 'h1'));
+  deployFile(mesh, stack('1', '1'));
+  runFor(mesh, 40_000);
+  begin(mesh, stack('slow', '2'));
+  runFor(mesh, 15_000);
+  cutPower(mesh.hosts[2]!);
+  for (const pauseMs of [20_000, 5_000]) {
+    runFor(mesh, pauseMs);
+    crash(mesh, 'app:2');
+  }
+  runFor(mesh, 80_000);
+  expect(outcomeIn(mesh)).toEqual(['worked app:slow', 'worked app:2']);
+});
+
+it('a worker that keeps crashing goes back although the judge is lost', () => {
+  const mesh = releaseMesh(3, { image });
+  const stack = (web: string, worker: string) => file('1', web, worker).map((one) => onHost(one, 'h1'));
+  deployFile(mesh, stack('1', '1'));
+  runFor(mesh, 40_000);
+  begin(mesh, stack('slow', 'ends-15-1'), { host: mesh.hosts[2]! });
+  runFor(mesh, 22_000);
+  cutPower(mesh.hosts[2]!);
+  runFor(mesh, 180_000);
+  expect(outcomeIn(mesh)).toEqual(['undone app:1', 'undone app:1']);
+});
+
+it('`max_failure_ratio` tolerates a replica that keeps crashing', () => {
+  const mesh = releaseMesh(2, { image });
+  const more = { Mode: { Replicated: { Replicas: 2 } }, UpdateConfig: { MaxFailureRatio: 0.5 } };
+  deployFile(mesh, file('1', '1', '1', more));
+  runFor(mesh, 40_000);
+  begin(mesh, file('1', 'slow', '2', more));
+  runFor(mesh, 20_000);
+  for (let crashes = 0; crashes < 2; crashes++) {
+    runFor(mesh, 15_000);
+    crash(mesh, 'app:2');
+  }
+  runFor(mesh, 27_000);
+  expect(outcomeIn(mesh)).toEqual(['worked app:slow', 'worked app:2']);
+});
+
+it('a web server with uploads that has failed and stays does not excuse the worker', () => {
+  const mesh = releaseMesh(2, { image });
+  const stack = (web: string, worker: string) => [
+    withData(service(`app:${web}`, undefined, { Name: 's_web', UpdateConfig: { Monitor: 20e9 } })),
+    file('1', '1', worker, { Labels: {} })[2]!,
+  ];
+  deployFile(mesh, stack('1', '1'));
+  runFor(mesh, 40_000);
+  begin(mesh, stack('ends-18-1', 'ends-13-1'));
+  runFor(mesh, 120_000);
+  expect(outcomeIn(mesh)[1]).toBe('undone app:1');
 });
