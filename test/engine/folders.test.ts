@@ -42,7 +42,7 @@ it.each(KINDS.filter(({ without }) => !without))('$kind engine', async ({ raise 
     ];
     engine.perform({ op: 'look', requirements });
     const looked = await seen.until('looked', (event) => event.event === 'looked');
-    expect(looked).toEqual({
+    expect(looked).toMatchObject({
       event: 'looked',
       requirements,
       missing: [`path:${Source}`, 'runtime:none-such'],

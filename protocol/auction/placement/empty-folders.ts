@@ -6,13 +6,15 @@ import { hostBody, presentHosts, sortedNames } from '../../membership/verdict/vi
 import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
+import { readOnlyBindsOf } from '../../model/services/read-folders.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { foldersReadBy } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { hostNeedsOf, mayBeCreatedByTask } from '../filters/feasible.ts';
 
 /**
- * Lists the service's folders that are empty on this host, with the hosts that have their files. A global
- * service means each host's own folder, and a folder that tasks write or that hosts share may be empty by right.
+ * Lists the service's read-only folders that are empty on this host, with the hosts that have their files. A
+ * global service means each host's own folder, and a folder that tasks write or that hosts share may be empty
+ * by right.
  */
 export function emptiedFoldersOn(
   state: State,
@@ -21,9 +23,12 @@ export function emptiedFoldersOn(
 ): { path: string; holders: HostId[] }[] {
   const empty = hostBody(state, host)?.emptyFolders;
   if (!empty || isGlobal(service.spec)) return [];
-  const changing = [...foldersReadBy(state, service), ...sharedFoldersOf(service.spec)];
+  const read = readOnlyBindsOf(service.spec).map(({ Source }) => Source);
+  const written = read.filter((path) => servicesUsingVolume(state, path).length > 0);
+  const changing = [...written, ...sharedFoldersOf(service.spec)];
   return hostNeedsOf(service, [service])
-    .requirements.filter((one) => empty.includes(one) && !mayBeCreatedByTask(one, changing))
+    .requirements.filter((one) => empty.includes(one) && read.includes(one.slice('path:'.length)))
+    .filter((one) => !mayBeCreatedByTask(one, changing))
     .flatMap((one) => {
       const holders = presentHosts(state).filter(
         (other) =>

@@ -2,7 +2,7 @@
 
 import type { HostRequirement } from '../../base/engine.ts';
 import { isSystemPath } from '../../base/formats/folder.ts';
-import { slotService } from '../../base/slot.ts';
+import { slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isReleased } from '../../rows/records/claim.ts';
@@ -141,11 +141,18 @@ function lacksOf({ local }: State): HostBody['lacks'] {
 const folderList = (paths: HostRequirement[]): HostRequirement[] | undefined =>
   ifAny(truncateRequirements(paths.sort(), MAX_FOLDERS_LENGTH));
 
-/** A path stays listed after its task has ended, and through a reboot, for as long as it has files. */
-function readFoldersOf({ local, services }: State, held: readonly HostRequirement[] = []): HostRequirement[] {
+/**
+ * A path stays listed after its task has ended, and through a reboot, for as long as it has files. A global
+ * service, whose slot has the host's id, does not count: it reads each host's own folder.
+ */
+function readFoldersOf(
+  { local, services, self }: State,
+  held: readonly HostRequirement[] = [],
+): HostRequirement[] {
   const { known, empty } = local.requirements;
   if (known.size + held.length === 0) return [];
   const mounted = [...local.work.values()]
+    .filter(({ slot }) => slotIndex(slot) !== self)
     .flatMap(({ slot }) => services.get(slotService(slot))?.requirements ?? [])
     .filter((one) => known.get(one) && one.startsWith('path:') && !isSystemPath(one.slice('path:'.length)));
   const isWanted = (one: HostRequirement): boolean =>

@@ -18,8 +18,11 @@ const counts = (mesh: Mesh): number[] => mesh.hosts.map(({ engine }) => running(
 const problemOf = (mesh: Mesh) =>
   listProblems(stateOf(hostOf(mesh, 2))).find(({ kind }) => kind === 'tasks-missing');
 
+const setAvailabilityOf = (mesh: Mesh, host: string, availability: 'drain' | 'pause' | 'active') =>
+  commandOk(mesh, hostOf(mesh, 2), { command: 'setAvailability', host, availability });
+
 function setAvailability(mesh: Mesh, availability: 'drain' | 'active'): void {
-  commandOk(mesh, hostOf(mesh, 2), { command: 'setAvailability', host: 'h1', availability });
+  setAvailabilityOf(mesh, 'h1', availability);
   runFor(mesh, 70_000);
 }
 
@@ -78,5 +81,60 @@ it.each([
   const mesh = serving();
   deploy(mesh, hostOf(mesh, 1), spec);
   runFor(mesh, 15_000);
+  expect(counts(mesh)[1]).toBe(1);
+});
+
+const mounting = (name: string, replicas: number, mount: object): ServiceSpec =>
+  serviceSpec(name, replicas, { TaskTemplate: { ContainerSpec: { Image: 'web:1', Mounts: [mount] } } });
+const onEachHost = (spec: ServiceSpec): ServiceSpec => ({ ...spec, Mode: { Global: {} } });
+
+/** h2 has an empty folder from the start. */
+function withEmptySecond(...specs: ServiceSpec[]): Mesh {
+  const mesh = readyMesh(2);
+  hostOf(mesh, 2).engine.emptyFolders.add(MEDIA);
+  setAvailabilityOf(mesh, 'h2', 'pause');
+  for (const spec of specs) deploy(mesh, hostOf(mesh, 1), spec);
+  runFor(mesh, 25_000);
+  setAvailabilityOf(mesh, 'h2', 'active');
+  runFor(mesh, 15_000);
+  return mesh;
+}
+
+it('a reader heals on the empty folder if a global service writes it', () => {
+  const writer = onEachHost(mounting('writer', 1, { ...Mounts[0], ReadOnly: false }));
+  const mesh = withEmptySecond(writer, reader('files'));
+  expect(counts(mesh)).toEqual([2, 1]);
+  cutPower(hostOf(mesh, 1));
+  runFor(mesh, 70_000);
+  expect(counts(mesh)[1]).toBe(2);
+});
+
+it("a global service's files on a lost host keep no other service waiting", () => {
+  const mesh = withEmptySecond(onEachHost(reader('each')));
+  cutPower(hostOf(mesh, 1));
+  runFor(mesh, 70_000);
+  deploy(mesh, hostOf(mesh, 2), reader('files'));
+  runFor(mesh, 15_000);
+  expect(counts(mesh)[1]).toBe(2);
+});
+
+it('a volume that binds a folder may begin in an empty one', () => {
+  const DriverConfig = { Name: 'local', Options: { type: 'none', o: 'bind', device: '/srv/media' } };
+  const mount = { Type: 'volume', Source: 'rows', Target: '/data', VolumeOptions: { DriverConfig } };
+  const mesh = withEmptySecond(mounting('db', 1, mount));
+  expect(counts(mesh)).toEqual([1, 0]);
+  cutPower(hostOf(mesh, 1));
+  runFor(mesh, 70_000);
+  commandOk(mesh, hostOf(mesh, 2), { command: 'forgetVolume', volume: 'rows', host: 'h1' });
+  runFor(mesh, 30_000);
+  expect(counts(mesh)[1]).toBe(1);
+});
+
+it('the waiting task starts once the lost host is removed', () => {
+  const mesh = serving();
+  cutPower(hostOf(mesh, 1));
+  runFor(mesh, 70_000);
+  commandOk(mesh, hostOf(mesh, 2), { command: 'removeHost', host: 'h1' });
+  runFor(mesh, 30_000);
   expect(counts(mesh)[1]).toBe(1);
 });
