@@ -211,7 +211,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('<host>', 'host that has the copy')
     .option(
       '--force',
-      'choose it even if the constraints rule its host out, or if tasks may still write on a primary whose agent is stalled or down',
+      'switch only this volume, even if its tasks cannot start on that host, or may still write on a primary whose agent is stalled or down',
     )
     .option('--yes', YES_HELP)
     .action((volume: string, host: string, options: UseOptions) =>

@@ -1,6 +1,7 @@
 /** Finds the copies that must be chosen together with one volume's, since its tasks need them all (rule D32). */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { volumesNeededWith } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { hostArgument, hostName } from '../../../protocol/membership/verdict/view.ts';
@@ -14,7 +15,10 @@ import { askVolumes, type VolumeContext } from './call-volumes.ts';
 
 const LOOK_MS = 2_000;
 
-/** Throws if the host lacks one of them, unless `force` is set. `apart` then has a note about it. */
+/**
+ * Throws if the host lacks one of them. With `force`, which a restore of the mesh sets too, the other volumes
+ * keep their data, and `apart` has a note about them.
+ */
 export async function findCompanionCopies(
   member: VolumeContext,
   volume: string,
@@ -22,21 +26,31 @@ export async function findCompanionCopies(
   force = false,
 ): Promise<{ along: string[]; apart: string[] }> {
   const needed = member.loop.read((state) => volumesNeededWith(state, volume, host));
-  if (needed.length === 0) return { along: [], apart: [] };
+  const [first] = needed;
+  if (first === undefined) return { along: [], apart: [] };
+  const need = (state: State, one: string): string =>
+    `the tasks that use ${volume} also need ${volumeLabel(state, one)}`;
+  const wait = (state: State, one: string): string =>
+    `they wait until you run \`${shoalCommand('volume', 'move', one, '--to', hostArgument(state, host))}\``;
+  if (force)
+    return {
+      along: [],
+      apart: [member.loop.read((state) => `${need(state, first)}: ${wait(state, first)}`)],
+    };
   const [asked] = answeredOnly(await askVolumes(member, [host], LOOK_MS, needed));
   return member.loop.read((state) => {
-    const along = needed.filter((one) => {
+    for (const one of needed) {
       const isRecorded = copyHostsOf(state, one).includes(host);
       const found = asked?.answer.find(({ name }) => name === one);
       // An empty folder that no task has used is no copy.
-      return isRemoteVolume(state, one) || (asked ? found && (isRecorded || !found.isEmpty) : isRecorded);
-    });
-    for (const one of along) orFail(refuseHandover(state, one, host, force));
-    const [lacking] = needed.filter((one) => !along.includes(one));
-    if (lacking === undefined) return { along, apart: [] };
-    const why = `the tasks that use ${volume} also need ${volumeLabel(state, lacking)}, which ${hostName(state, host)} lacks`;
-    const move = `\`${shoalCommand('volume', 'move', lacking, '--to', hostArgument(state, host))}\``;
-    if (force) return { along, apart: [`${why}: they wait until you run ${move}`] };
-    throw new ApiError('BAD_REQUEST', `${why}: add --force, and they wait until you run ${move}`);
+      const isThere = asked ? found && (isRecorded || !found.isEmpty) : isRecorded;
+      if (!isThere && !isRemoteVolume(state, one))
+        throw new ApiError(
+          'BAD_REQUEST',
+          `${need(state, one)}, which ${hostName(state, host)} lacks: add --force, and ${wait(state, one)}`,
+        );
+      orFail(refuseHandover(state, one, host));
+    }
+    return { along: needed, apart: [] };
   });
 }

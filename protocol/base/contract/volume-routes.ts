@@ -14,9 +14,10 @@ export interface VolumeRoutes {
     out: { removed: string; hosts: string[]; notes?: string[] };
   };
   /**
-   * Chooses the copy on `host` as the data that tasks use. Other copies stay as they are. `isShared` says
-   * that all tasks use this one volume, as a restore knows; by default that depends on the services. `force`
-   * accepts a host on which the tasks cannot start.
+   * Chooses the copy on `host` as the data that tasks use, and the copies there of their other volumes. Other
+   * copies stay as they are. `isShared` says that all tasks use this one volume, as a restore knows; by
+   * default that depends on the services. `force` switches only this volume, and accepts a host on which the
+   * tasks cannot start.
    */
   'POST /volumes/:volume/use': {
     query: ConfirmOption;

@@ -89,6 +89,15 @@ it('it is refused if the host lacks one of them, and with --force a move brings 
   expect(filesOn(first)).toEqual(['first', 'second']);
 });
 
+it('--force switches only the named volume, so the others keep their newer data', async () => {
+  const { mesh, first, use } = await withTwoCopies();
+  expect(await use(first, true)).toMatchObject({
+    notes: expect.arrayContaining([expect.stringContaining('also need /etc/gitea of git_web.1')]),
+  });
+  await followFix(mesh, 0);
+  expect(filesOn(first)).toEqual(['first', 'second']);
+});
+
 it.each([0, 1])('fix %i for volumes that are apart lets the task run', async (at) => {
   const { mesh, first, second } = await withTwoCopies();
   const apart = { command: 'useVolume', volume, host: first.host.id, isThere: true, confirm: 'all' } as const;
