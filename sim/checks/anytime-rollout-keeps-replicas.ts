@@ -56,7 +56,8 @@ export const rolloutKeepsReplicas: Check = {
       const served = up.get(service.id)?.size ?? 0;
       const scaledAt = scaledAnywhereAt(mesh, service);
       const isOnItsWay = stateOf(first).wall - hlcWall(scaledAt) < SCALED_MS;
-      if (isOnItsWay || scaledAt > scaledHereAt(first, service)) {
+      // The tasks of a scheduled job end at their timeout, with no successor until the next tick (rule J3).
+      if (service.schedule || isOnItsWay || scaledAt > scaledHereAt(first, service)) {
         recall(memory).delete(service.id);
         return [];
       }

@@ -13,7 +13,9 @@ import { createMemory } from '../../../sim/checks/check.ts';
 import { die, perform } from '../../../sim/engine/engine.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { jobSpec } from '../../../sim/workload/schedule.ts';
 import { MINUTE, SHORT_WAITS, visitedMesh, web } from '../mesh/autoscaled.ts';
+import { jobMesh, resultsOn, until } from '../mesh/schedules.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 
@@ -53,6 +55,21 @@ describe('a check does not report', () => {
     membership.load = { ...membership.load, memoryMille: 100 };
     membership.sentLoad = null;
     expect(reports()).toEqual([true, true]);
+  });
+
+  it('a scheduled task of the former version that is stopped at its timeout', () => {
+    const mesh = jobMesh(1);
+    const host = hostOf(mesh, 1);
+    const memory = createMemory();
+    const found: string[] = [];
+    for (let second = 12; second < 55; second++) {
+      until(mesh, second);
+      if (second === 12 || second === 35)
+        deploy(mesh, host, jobSpec('10 * * * * *', `job:${900 + second}`, { timeout: 15 }));
+      found.push(...checkNamed('an update keeps the service up').look(mesh, memory));
+    }
+    expect(resultsOn(host)).toEqual(['timed-out']);
+    expect(found).toEqual([]);
   });
 
   it.each([true, false])('an old task that a paused update has not reached (paused: %s)', (isPaused) => {
