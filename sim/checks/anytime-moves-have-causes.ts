@@ -84,6 +84,8 @@ function noteNamed(healthy: Set<string>, host: Host): void {
 }
 
 function hasCause(host: Host, seen: ObservedContainer): boolean {
+  // A move of a volume stops its writers, and their claims say so only a moment later (rule D14).
+  if (host.engine.containers.get(seen.name)?.seen.isHaltedForMove) return true;
   const state = stateOf(host);
   // The store has lost rows, perhaps the rows that show the cause.
   if (!state.gossip.synced && !isOnlyMember(state)) return true;

@@ -10,7 +10,7 @@ import type { Row } from '../../../protocol/rows/records/row.ts';
 import { entryOf } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
-import { die, perform } from '../../../sim/engine/engine.ts';
+import { die, halt, perform } from '../../../sim/engine/engine.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { jobSpec } from '../../../sim/workload/schedule.ts';
@@ -149,6 +149,17 @@ describe('a check does not report', () => {
     runFor(mesh, 400);
     for (const row of rowsOf(host, 'claim')) if (row.origin === host.id) dropRow(host, row);
     expect(check.look(mesh, memory)).toHaveLength(hasDied ? 0 : 1);
+  });
+
+  it.each([true, false])('a container that a move of its volume has just stopped (move: %s)', (isMove) => {
+    const mesh = smallMesh();
+    const check = checkNamed('no healthy task is stopped without a cause');
+    const memory = createMemory();
+    const [{ engine }, { name }] = [hostOf(mesh, 2), containerOf(mesh, 2)];
+    expect([...check.look(mesh, memory), ...check.look(mesh, memory)]).toEqual([]);
+    halt(engine, name);
+    if (!isMove) delete engine.containers.get(name)!.seen.isHaltedForMove;
+    expect(check.look(mesh, memory)).toHaveLength(isMove ? 0 : 1);
   });
 
   it.each([true, false])('a container whose start the agent does not know of yet (known: %s)', (isTold) => {
