@@ -10,10 +10,12 @@ import type { Row } from '../../../protocol/rows/records/row.ts';
 import { entryOf } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
-import { die, perform } from '../../../sim/engine/engine.ts';
+import { die, halt, perform } from '../../../sim/engine/engine.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { jobSpec } from '../../../sim/workload/schedule.ts';
 import { MINUTE, SHORT_WAITS, visitedMesh, web } from '../mesh/autoscaled.ts';
+import { jobMesh, resultsOn, until } from '../mesh/schedules.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 
@@ -53,6 +55,21 @@ describe('a check does not report', () => {
     membership.load = { ...membership.load, memoryMille: 100 };
     membership.sentLoad = null;
     expect(reports()).toEqual([true, true]);
+  });
+
+  it('a scheduled task of the former version that is stopped at its timeout', () => {
+    const mesh = jobMesh(1);
+    const host = hostOf(mesh, 1);
+    const memory = createMemory();
+    const found: string[] = [];
+    for (let second = 12; second < 55; second++) {
+      until(mesh, second);
+      if (second === 12 || second === 35)
+        deploy(mesh, host, jobSpec('10 * * * * *', `job:${900 + second}`, { timeout: 15 }));
+      found.push(...checkNamed('an update keeps the service up').look(mesh, memory));
+    }
+    expect(resultsOn(host)).toEqual(['timed-out']);
+    expect(found).toEqual([]);
   });
 
   it.each([true, false])('an old task that a paused update has not reached (paused: %s)', (isPaused) => {
@@ -132,6 +149,17 @@ describe('a check does not report', () => {
     runFor(mesh, 400);
     for (const row of rowsOf(host, 'claim')) if (row.origin === host.id) dropRow(host, row);
     expect(check.look(mesh, memory)).toHaveLength(hasDied ? 0 : 1);
+  });
+
+  it.each([true, false])('a container that a move of its volume has just stopped (move: %s)', (isMove) => {
+    const mesh = smallMesh();
+    const check = checkNamed('no healthy task is stopped without a cause');
+    const memory = createMemory();
+    const [{ engine }, { name }] = [hostOf(mesh, 2), containerOf(mesh, 2)];
+    expect([...check.look(mesh, memory), ...check.look(mesh, memory)]).toEqual([]);
+    halt(engine, name);
+    if (!isMove) delete engine.containers.get(name)!.seen.isHaltedForMove;
+    expect(check.look(mesh, memory)).toHaveLength(isMove ? 0 : 1);
   });
 
   it.each([true, false])('a container whose start the agent does not know of yet (known: %s)', (isTold) => {
