@@ -67,9 +67,14 @@ it('a replacement sends its git name, commit and message for the history', async
   for (const line of ['init', 'config user.name Ops', 'config user.email ops@example.test']) git(line);
   git('commit --allow-empty -m first');
   const commit = git('rev-parse --short HEAD');
-  const sent = () => run('deploy --replace-compose -m moved', { env }).then(() => agent.asked.at(-1)?.query);
-  // Try again, since a command leaves out what git has not told in time on a busy machine.
-  await expect.poll(sent).toEqual({ author: 'Ops', commit, message: 'moved' });
+  await run('deploy --replace-compose -m moved', { env });
+  // On a busy machine, git may not have checked the files in time.
+  const sent = {
+    author: 'Ops',
+    commit: expect.stringMatching(`^${commit}(\\+unchecked)?$`),
+    message: 'moved',
+  };
+  expect(agent.asked.at(-1)?.query).toMatchObject(sent);
 });
 
 it('the dry run of a replacement ends with 1 if consent is missing', async () => {

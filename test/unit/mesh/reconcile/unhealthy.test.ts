@@ -1,6 +1,4 @@
-/**
- * Containers that fail their health check: which ones are stopped, and which ones serve (rules C53 to C55).
- */
+/** Containers that fail their health check: which are stopped, and which serve (rules C53 to C55). */
 import { describe, expect, it } from 'vitest';
 import { slotViewsOf } from '../../../../protocol/auction/updates/watch.ts';
 import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
