@@ -82,9 +82,8 @@ it.each([1, 2])(
     expect(left.length).toBeGreaterThan(0);
     runFor(mesh, 180_000);
     expect(idsOf(mesh)).toEqual(expect.arrayContaining(left));
-    // The slots whose old task had ended get one again (rule C75). With `update_config`, so late a crash does
-    // not fail the update.
-    expect(oldOnes(mesh)).toBe(UpdateConfig ? left.length : 24);
+    // The second crash fails the deploy, so each slot gets its old version again (rule C24).
+    expect(oldOnes(mesh)).toBe(24);
   },
 );
 
